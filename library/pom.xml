@@ -84,14 +84,14 @@
                 <include>io/raftqueue/pages/**</include>
                 <include>io/raftqueue/http/RawHttp*</include>
                 <include>io/raftqueue/http/Https.class</include>
-                <include>io/raftqueue/internal/log/disk/SmallDisk*</include>
-                <include>io/raftqueue/internal/replica/LoggedLines.class</include>
+                <include>io/raftqueue/internal/engine/log/disk/SmallDisk*</include>
+                <include>io/raftqueue/internal/engine/replica/LoggedLines.class</include>
                 <include>io/raftqueue/released/PublicApi*</include>
                 <include>io/raftqueue/released/RecordedResponses*</include>
                 <include>io/raftqueue/released/Releases*</include>
                 <include>io/raftqueue/benchmark/Load*</include>
                 <include>io/raftqueue/benchmark/InterleavedComparison*</include>
-                <include>io/raftqueue/internal/jgroups/stack/Stacks*</include>
+                <include>io/raftqueue/internal/engine/jgroups/stack/Stacks*</include>
                 <include>io/raftqueue/internal/node/TestTransport*</include>
                 <include>META-INF/services/**</include>
               </includes>
@@ -265,7 +265,7 @@
       <id>mutation</id>
       <properties>
         <!-- -Dmutation.classes='*.DeliveryRules*' -Dmutation.threshold=0 tries one class. -->
-        <mutation.classes>io.raftqueue.internal.queue.*,io.raftqueue.internal.node.worker.*,io.raftqueue.internal.remote.client.Lane,io.raftqueue.internal.remote.client.Lane$*,io.raftqueue.internal.remote.client.CallOrder*,io.raftqueue.internal.replica.capacity.Share*,io.raftqueue.internal.heap.ShareFactor,io.raftqueue.internal.log.BodyOffsets*,io.raftqueue.internal.log.BodyCopies*,io.raftqueue.internal.replica.VerificationSchedule,io.raftqueue.internal.membership.CatchUp,io.raftqueue.internal.membership.VoterPolicy*</mutation.classes>
+        <mutation.classes>io.raftqueue.internal.engine.queue.*,io.raftqueue.internal.node.worker.*,io.raftqueue.internal.client.Lane,io.raftqueue.internal.client.Lane$*,io.raftqueue.internal.client.CallOrder*,io.raftqueue.internal.engine.replica.capacity.Share*,io.raftqueue.internal.base.heap.ShareFactor,io.raftqueue.internal.engine.log.BodyOffsets*,io.raftqueue.internal.engine.log.BodyCopies*,io.raftqueue.internal.engine.replica.VerificationSchedule,io.raftqueue.internal.engine.membership.CatchUp,io.raftqueue.internal.engine.membership.VoterPolicy*</mutation.classes>
         <mutation.threshold>80</mutation.threshold>
       </properties>
       <build>
@@ -298,14 +298,14 @@
                 <mutator>VOID_METHOD_CALLS</mutator>
               </mutators>
               <targetTests>
-                <test>io.raftqueue.internal.queue.*Test</test>
+                <test>io.raftqueue.internal.engine.queue.*Test</test>
                 <test>io.raftqueue.internal.node.worker.*Test</test>
-                <test>io.raftqueue.internal.remote.client.*Test</test>
-                <test>io.raftqueue.internal.replica.capacity.*Test</test>
-                <test>io.raftqueue.internal.log.WideLogTest</test>
-                <test>io.raftqueue.internal.log.BodyRepairTest</test>
-                <test>io.raftqueue.internal.replica.VerificationScheduleTest</test>
-                <test>io.raftqueue.internal.membership.*Test</test>
+                <test>io.raftqueue.internal.client.*Test</test>
+                <test>io.raftqueue.internal.engine.replica.capacity.*Test</test>
+                <test>io.raftqueue.internal.engine.log.WideLogTest</test>
+                <test>io.raftqueue.internal.engine.log.BodyRepairTest</test>
+                <test>io.raftqueue.internal.engine.replica.VerificationScheduleTest</test>
+                <test>io.raftqueue.internal.engine.membership.*Test</test>
               </targetTests>
               <includedGroups>
                 <group>deterministic</group>

@@ -1,8 +1,8 @@
 package io.raftqueue;
 
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.base.text.Name;
 import io.raftqueue.internal.node.ConnectedClient;
-import io.raftqueue.internal.text.Name;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Objects;

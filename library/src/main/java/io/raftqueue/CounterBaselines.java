@@ -1,8 +1,8 @@
 package io.raftqueue;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.raftqueue.internal.lifecycle.DaemonThreads;
-import io.raftqueue.internal.spi.InternalNode;
+import io.raftqueue.internal.base.lifecycle.DaemonThreads;
+import io.raftqueue.internal.model.spi.InternalNode;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;

@@ -1,6 +1,6 @@
 package io.raftqueue;
 
-import io.raftqueue.internal.text.ReservedHeaders;
+import io.raftqueue.internal.base.text.ReservedHeaders;
 import java.time.Instant;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

@@ -1,11 +1,11 @@
 package io.raftqueue;
 
-import io.raftqueue.internal.spi.InternalNode;
-import io.raftqueue.internal.spi.OptionalMetric;
-import io.raftqueue.internal.spi.OptionalSeries;
-import io.raftqueue.internal.spi.QueueMetric;
-import io.raftqueue.internal.spi.RepairFigures;
-import io.raftqueue.internal.spi.VoterFigures;
+import io.raftqueue.internal.model.spi.InternalNode;
+import io.raftqueue.internal.model.spi.OptionalMetric;
+import io.raftqueue.internal.model.spi.OptionalSeries;
+import io.raftqueue.internal.model.spi.QueueMetric;
+import io.raftqueue.internal.model.spi.RepairFigures;
+import io.raftqueue.internal.model.spi.VoterFigures;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -1,10 +1,10 @@
 package io.raftqueue;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.raftqueue.internal.spi.InternalNode;
-import io.raftqueue.internal.spi.OptionalSeries;
-import io.raftqueue.internal.spi.QueueChanges;
-import io.raftqueue.internal.spi.VoterFigures;
+import io.raftqueue.internal.model.spi.InternalNode;
+import io.raftqueue.internal.model.spi.OptionalSeries;
+import io.raftqueue.internal.model.spi.QueueChanges;
+import io.raftqueue.internal.model.spi.VoterFigures;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;

@@ -1,7 +1,7 @@
 package io.raftqueue;
 
+import io.raftqueue.internal.base.time.Clock;
 import io.raftqueue.internal.member.StoppedNode;
-import io.raftqueue.internal.time.Clock;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;

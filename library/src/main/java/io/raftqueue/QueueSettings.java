@@ -1,8 +1,8 @@
 package io.raftqueue;
 
-import io.raftqueue.internal.text.Name;
-import io.raftqueue.internal.text.TimeLimits;
-import io.raftqueue.internal.text.TimeText;
+import io.raftqueue.internal.base.text.Name;
+import io.raftqueue.internal.base.text.TimeLimits;
+import io.raftqueue.internal.base.text.TimeText;
 import java.time.Duration;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;

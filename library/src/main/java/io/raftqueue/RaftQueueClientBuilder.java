@@ -1,12 +1,12 @@
 package io.raftqueue;
 
-import io.raftqueue.internal.httpclient.FixedToken;
-import io.raftqueue.internal.httpclient.ServerAddresses;
+import io.raftqueue.internal.base.time.Clock;
+import io.raftqueue.internal.base.tls.ClientTrust;
+import io.raftqueue.internal.base.tls.TokenFile;
+import io.raftqueue.internal.client.http.FixedToken;
+import io.raftqueue.internal.client.http.ServerAddresses;
+import io.raftqueue.internal.model.spi.SizeLimit;
 import io.raftqueue.internal.node.ConnectedClient;
-import io.raftqueue.internal.spi.SizeLimit;
-import io.raftqueue.internal.time.Clock;
-import io.raftqueue.internal.tls.ClientTrust;
-import io.raftqueue.internal.tls.TokenFile;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;

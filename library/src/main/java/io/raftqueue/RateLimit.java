@@ -1,6 +1,6 @@
 package io.raftqueue;
 
-import io.raftqueue.internal.text.TimeText;
+import io.raftqueue.internal.base.text.TimeText;
 import java.time.Duration;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;

@@ -1,8 +1,8 @@
 package io.raftqueue;
 
-import io.raftqueue.internal.text.ErrorPattern;
-import io.raftqueue.internal.text.Name;
-import io.raftqueue.internal.text.RedriveLimits;
+import io.raftqueue.internal.base.text.ErrorPattern;
+import io.raftqueue.internal.base.text.Name;
+import io.raftqueue.internal.base.text.RedriveLimits;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;

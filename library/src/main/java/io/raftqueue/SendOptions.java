@@ -1,11 +1,11 @@
 package io.raftqueue;
 
-import io.raftqueue.internal.text.MessageName;
-import io.raftqueue.internal.text.PrintableAscii;
-import io.raftqueue.internal.text.ReservedHeaders;
-import io.raftqueue.internal.text.TenantName;
-import io.raftqueue.internal.text.TimeLimits;
-import io.raftqueue.internal.text.TimeText;
+import io.raftqueue.internal.base.text.MessageName;
+import io.raftqueue.internal.base.text.PrintableAscii;
+import io.raftqueue.internal.base.text.ReservedHeaders;
+import io.raftqueue.internal.base.text.TenantName;
+import io.raftqueue.internal.base.text.TimeLimits;
+import io.raftqueue.internal.base.text.TimeText;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;

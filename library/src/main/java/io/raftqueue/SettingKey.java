@@ -1,7 +1,7 @@
 package io.raftqueue;
 
-import io.raftqueue.internal.text.TimeLimits;
-import io.raftqueue.internal.text.TimeText;
+import io.raftqueue.internal.base.text.TimeLimits;
+import io.raftqueue.internal.base.text.TimeText;
 import java.time.Duration;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;

@@ -1,10 +1,10 @@
 package io.raftqueue;
 
-import io.raftqueue.internal.text.FilterText;
-import io.raftqueue.internal.text.HeaderFilter;
-import io.raftqueue.internal.text.HeaderFilter.Match;
-import io.raftqueue.internal.text.HeaderFilter.Term;
-import io.raftqueue.internal.text.Name;
+import io.raftqueue.internal.base.text.FilterText;
+import io.raftqueue.internal.base.text.HeaderFilter;
+import io.raftqueue.internal.base.text.HeaderFilter.Match;
+import io.raftqueue.internal.base.text.HeaderFilter.Term;
+import io.raftqueue.internal.base.text.Name;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;

@@ -1,7 +1,7 @@
 package io.raftqueue;
 
-import io.raftqueue.internal.text.ConsumerName;
-import io.raftqueue.internal.text.TimeText;
+import io.raftqueue.internal.base.text.ConsumerName;
+import io.raftqueue.internal.base.text.TimeText;
 import java.time.Duration;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.internal.log.disk.SmallDisk;
+import io.raftqueue.internal.engine.log.disk.SmallDisk;
 import io.raftqueue.simulation.FreePorts;
 import java.io.IOException;
 import java.nio.file.FileStore;

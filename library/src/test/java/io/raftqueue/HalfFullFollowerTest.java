@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.internal.log.disk.SmallDisk;
-import io.raftqueue.internal.replica.LoggedLines;
+import io.raftqueue.internal.engine.log.disk.SmallDisk;
+import io.raftqueue.internal.engine.replica.LoggedLines;
 import io.raftqueue.simulation.FreePorts;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -88,7 +88,7 @@ class HalfFullFollowerTest {
             assertThat(queue(0, "traffic").poll()).isNotNull();
         }
 
-        try (var lines = new LoggedLines("io.raftqueue.internal.replica.TransferSpace")) {
+        try (var lines = new LoggedLines("io.raftqueue.internal.engine.replica.TransferSpace")) {
             start(2);
             nodes[2].awaitReady(PATIENCE);
             assertThat(lines.drain()).anyMatch(line -> line.contains("to make room for a snapshot"));

@@ -3,7 +3,7 @@ package io.raftqueue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.http.HttpAdapter;
-import io.raftqueue.internal.lifecycle.DaemonThreads;
+import io.raftqueue.internal.base.lifecycle.DaemonThreads;
 import io.raftqueue.simulation.FreePorts;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -2,10 +2,10 @@ package io.raftqueue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftqueue.internal.command.Command;
-import io.raftqueue.internal.command.MoveDeadLetters;
-import io.raftqueue.internal.command.RedriveStep;
-import io.raftqueue.internal.command.ShortenDelays;
+import io.raftqueue.internal.model.command.Command;
+import io.raftqueue.internal.model.command.MoveDeadLetters;
+import io.raftqueue.internal.model.command.RedriveStep;
+import io.raftqueue.internal.model.command.ShortenDelays;
 import java.lang.reflect.Modifier;
 import java.util.List;
 import java.util.Map;

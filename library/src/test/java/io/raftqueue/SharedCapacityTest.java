@@ -7,9 +7,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
-import io.raftqueue.internal.heap.ConnectionUsage;
-import io.raftqueue.internal.spi.InternalNode;
-import io.raftqueue.internal.spi.NodeLoad;
+import io.raftqueue.internal.base.heap.ConnectionUsage;
+import io.raftqueue.internal.model.spi.InternalNode;
+import io.raftqueue.internal.model.spi.NodeLoad;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.net.URI;

@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.RedriveStatus.State;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.internal.replica.runtime.ReplicasFixture;
+import io.raftqueue.internal.engine.replica.runtime.ReplicasFixture;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.exc.InvalidDefinitionException;
-import io.raftqueue.internal.codec.RoundTripCheck;
+import io.raftqueue.internal.base.codec.RoundTripCheck;
 import java.io.IOException;
 import java.lang.reflect.Type;
 import java.util.Map;

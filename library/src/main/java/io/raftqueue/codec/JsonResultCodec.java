@@ -6,7 +6,7 @@ import com.fasterxml.jackson.core.util.JsonParserDelegate;
 import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.deser.DeserializationProblemHandler;
-import io.raftqueue.internal.codec.RoundTripCheck;
+import io.raftqueue.internal.base.codec.RoundTripCheck;
 import java.io.IOException;
 import java.lang.reflect.Type;
 import java.time.Instant;

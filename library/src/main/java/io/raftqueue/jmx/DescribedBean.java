@@ -1,7 +1,7 @@
 package io.raftqueue.jmx;
 
-import io.raftqueue.internal.access.Audit;
-import io.raftqueue.internal.access.CurrentCaller;
+import io.raftqueue.internal.base.access.Audit;
+import io.raftqueue.internal.base.access.CurrentCaller;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Method;
 import java.lang.reflect.Parameter;

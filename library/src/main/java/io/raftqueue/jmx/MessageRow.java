@@ -2,7 +2,7 @@ package io.raftqueue.jmx;
 
 import io.raftqueue.MessageStatus;
 import io.raftqueue.codec.EncodedMessage;
-import io.raftqueue.internal.text.ReservedHeaders;
+import io.raftqueue.internal.base.text.ReservedHeaders;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;

@@ -3,7 +3,7 @@ package io.raftqueue.jmx;
 import io.raftqueue.MemberStatus;
 import io.raftqueue.NodeListener;
 import io.raftqueue.Role;
-import io.raftqueue.internal.spi.VoterStatus;
+import io.raftqueue.internal.model.spi.VoterStatus;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;

@@ -3,7 +3,7 @@ package io.raftqueue.jmx;
 import io.raftqueue.ErrorCause;
 import io.raftqueue.InvalidRequestException;
 import io.raftqueue.RaftQueueException;
-import io.raftqueue.internal.access.CurrentCaller;
+import io.raftqueue.internal.base.access.CurrentCaller;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;

@@ -1,9 +1,9 @@
 package io.raftqueue.jmx;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.raftqueue.internal.health.HealthMonitor;
-import io.raftqueue.internal.health.ProblemTracker;
-import io.raftqueue.internal.lifecycle.DaemonThreads;
+import io.raftqueue.internal.base.lifecycle.DaemonThreads;
+import io.raftqueue.internal.model.health.HealthMonitor;
+import io.raftqueue.internal.model.health.ProblemTracker;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;

@@ -1,6 +1,6 @@
 package io.raftqueue.jmx;
 
-import io.raftqueue.internal.health.HealthIssue;
+import io.raftqueue.internal.model.health.HealthIssue;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.MatchResult;

@@ -1,11 +1,11 @@
 package io.raftqueue.testing;
 
 import io.raftqueue.RaftNode;
+import io.raftqueue.internal.base.text.TimeText;
+import io.raftqueue.internal.base.time.SkippingClock;
 import io.raftqueue.internal.member.MemberNode;
 import io.raftqueue.internal.member.TimeSkip;
-import io.raftqueue.internal.spi.InternalNode;
-import io.raftqueue.internal.text.TimeText;
-import io.raftqueue.internal.time.SkippingClock;
+import io.raftqueue.internal.model.spi.InternalNode;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;

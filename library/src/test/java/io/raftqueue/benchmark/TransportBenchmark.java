@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.Transport;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.internal.jgroups.stack.Stacks;
+import io.raftqueue.internal.engine.jgroups.stack.Stacks;
 import io.raftqueue.internal.node.ClusterFixture;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -18,7 +18,7 @@ import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import com.fasterxml.jackson.databind.jsontype.NamedType;
-import io.raftqueue.internal.codec.ReadCorrections;
+import io.raftqueue.internal.base.codec.ReadCorrections;
 import java.math.BigInteger;
 import java.net.URL;
 import java.net.URLClassLoader;

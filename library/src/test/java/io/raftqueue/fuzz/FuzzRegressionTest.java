@@ -3,7 +3,7 @@ package io.raftqueue.fuzz;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.fail;
 
-import io.raftqueue.internal.command.Mutations;
+import io.raftqueue.internal.model.command.Mutations;
 import java.io.IOException;
 import java.net.URISyntaxException;
 import java.net.URL;

@@ -1,14 +1,14 @@
 package io.raftqueue.fuzz;
 
-import io.raftqueue.internal.command.CommandFuzzTargets;
-import io.raftqueue.internal.consensus.ConsensusFuzzTargets;
+import io.raftqueue.internal.engine.consensus.ConsensusFuzzTargets;
+import io.raftqueue.internal.engine.jgroups.stack.StackFuzzTargets;
+import io.raftqueue.internal.engine.log.DirectoryFuzzTargets;
+import io.raftqueue.internal.engine.log.LogFuzzTargets;
+import io.raftqueue.internal.engine.log.NodeFuzzTargets;
+import io.raftqueue.internal.engine.net.PeerFuzzTargets;
+import io.raftqueue.internal.engine.queue.StateFuzzTargets;
 import io.raftqueue.internal.http.sqs.SqsFuzzTargets;
-import io.raftqueue.internal.jgroups.stack.StackFuzzTargets;
-import io.raftqueue.internal.log.DirectoryFuzzTargets;
-import io.raftqueue.internal.log.LogFuzzTargets;
-import io.raftqueue.internal.log.NodeFuzzTargets;
-import io.raftqueue.internal.net.PeerFuzzTargets;
-import io.raftqueue.internal.queue.StateFuzzTargets;
+import io.raftqueue.internal.model.command.CommandFuzzTargets;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

@@ -10,7 +10,7 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.internal.access.AccessFile;
+import io.raftqueue.internal.base.access.AccessFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -9,7 +9,7 @@ import io.raftqueue.QueueStats;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.internal.access.AccessFile;
+import io.raftqueue.internal.base.access.AccessFile;
 import io.raftqueue.internal.node.SingleNodeFixture;
 import java.io.IOException;
 import java.nio.file.Files;

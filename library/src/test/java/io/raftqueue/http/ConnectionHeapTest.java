@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.RaftNode;
-import io.raftqueue.internal.heap.HeapBudget;
-import io.raftqueue.internal.heap.HeapShare;
+import io.raftqueue.internal.base.heap.HeapBudget;
+import io.raftqueue.internal.base.heap.HeapShare;
 import io.raftqueue.internal.http.server.Limits;
 import java.io.IOException;
 import java.time.Duration;

@@ -10,7 +10,7 @@ import io.raftqueue.RedriveOptions;
 import io.raftqueue.SendOptions;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.internal.access.AccessFile;
+import io.raftqueue.internal.base.access.AccessFile;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;

@@ -10,7 +10,7 @@ import io.raftqueue.RaftQueueClient;
 import io.raftqueue.RaftQueueClientBuilder;
 import io.raftqueue.Tls;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.internal.httpclient.Standby;
+import io.raftqueue.internal.client.http.Standby;
 import io.raftqueue.simulation.FaultProxy;
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.TestAuthority;

@@ -3,8 +3,8 @@ package io.raftqueue.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.Delivery;
-import io.raftqueue.internal.command.Result;
 import io.raftqueue.internal.http.routes.CommentRoutes;
+import io.raftqueue.internal.model.command.Result;
 import io.raftqueue.internal.node.SingleNodeFixture;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

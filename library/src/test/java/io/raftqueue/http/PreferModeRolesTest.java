@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.internal.access.AccessFile;
+import io.raftqueue.internal.base.access.AccessFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -5,7 +5,7 @@ import io.raftqueue.internal.http.auth.AccessControl;
 import io.raftqueue.internal.http.routes.RestApi;
 import io.raftqueue.internal.http.server.Protocol;
 import io.raftqueue.internal.http.server.Routes;
-import io.raftqueue.internal.spi.InternalNode;
+import io.raftqueue.internal.model.spi.InternalNode;
 
 /** Builds the routing table of the REST API without starting a server. */
 final class RestApiRoutes {

@@ -6,8 +6,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.RaftNode;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.base.text.TimeLimits;
 import io.raftqueue.internal.node.SingleNodeFixture;
-import io.raftqueue.internal.text.TimeLimits;
 import io.raftqueue.simulation.ReverseProxy;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -18,7 +18,7 @@ import io.raftqueue.SendOptions;
 import io.raftqueue.TenantStatus;
 import io.raftqueue.TestNodes;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.internal.command.PurgeTenant;
+import io.raftqueue.internal.model.command.PurgeTenant;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

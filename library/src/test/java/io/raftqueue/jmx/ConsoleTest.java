@@ -12,7 +12,7 @@ import io.raftqueue.RedriveOptions;
 import io.raftqueue.SendOptions;
 import io.raftqueue.TestNodes;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.internal.replica.LoggedLines;
+import io.raftqueue.internal.engine.replica.LoggedLines;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,8 +1,8 @@
 package io.raftqueue.jmx;
 
 import io.raftqueue.RaftNode;
-import io.raftqueue.internal.health.HealthMonitor;
-import io.raftqueue.internal.spi.InternalNode;
+import io.raftqueue.internal.model.health.HealthMonitor;
+import io.raftqueue.internal.model.spi.InternalNode;
 
 /** Gives the tests of other packages the MBean of a queue, without the wait for its registration. */
 public final class QueueBeans {

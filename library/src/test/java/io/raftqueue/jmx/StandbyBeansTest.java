@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.raftqueue.Metric;
 import io.raftqueue.RaftNode;
 import io.raftqueue.internal.http.monitoring.PrometheusExporter;
-import io.raftqueue.internal.spi.InternalNode;
+import io.raftqueue.internal.model.spi.InternalNode;
 import io.raftqueue.simulation.FreePorts;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;

@@ -19,8 +19,8 @@ import org.junit.platform.launcher.listeners.TestExecutionSummary.Failure;
 @Tag("campaign")
 class HardeningMutantsTest {
 
-    private static final String SCENARIOS = "consensus.ConsensusScenariosTest#holds";
-    private static final String PROTOCOLS = "consensus.JGroupsProtocolsTest#";
+    private static final String SCENARIOS = "engine.consensus.ConsensusScenariosTest#holds";
+    private static final String PROTOCOLS = "engine.consensus.JGroupsProtocolsTest#";
 
     /** Each is named after the defect that returns. */
     enum Mutant {
@@ -86,7 +86,7 @@ class HardeningMutantsTest {
         FAILED_REQUESTS_ARE_NEVER_COMMITTED(
                 PROTOCOLS + "soleVoterStopsIfItsRequestTableFails", "DurableRequests", "failure = e;", ""),
         FULL_DISK_GOES_UNNOTICED(
-                "consensus.FollowerResponsesTest#appendGetsNoResponseWhileTheDiskIsFull",
+                "engine.consensus.FollowerResponsesTest#appendGetsNoResponseWhileTheDiskIsFull",
                 "WritableLog",
                 "throw new DiskFullException();",
                 "");
@@ -96,7 +96,7 @@ class HardeningMutantsTest {
 
         Mutant(String test, String file, String from, String to) {
             this.test = test;
-            this.change = new Change("jgroups/raft/" + file, from, to);
+            this.change = new Change("engine/jgroups/raft/" + file, from, to);
         }
     }
 

@@ -3,7 +3,7 @@ package io.raftqueue.mutants;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.raftqueue.internal.consensus.Mutant;
+import io.raftqueue.internal.engine.consensus.Mutant;
 import io.raftqueue.mutants.MutatedLibrary.Change;
 import java.io.IOException;
 import java.util.List;
@@ -35,7 +35,7 @@ class MutantPatternsTest {
     @ParameterizedTest
     @ValueSource(strings = {"no such text", "return"})
     void missingOrAmbiguousPatternFails(String pattern) {
-        assertThatThrownBy(() -> MutatedLibrary.mutatedSources(List.of(new Change("consensus/Election", pattern, ""))))
+        assertThatThrownBy(() -> MutatedLibrary.mutatedSources(List.of(new Change("engine/consensus/Election", pattern, ""))))
                 .hasMessageContaining("occurs exactly once");
     }
 }

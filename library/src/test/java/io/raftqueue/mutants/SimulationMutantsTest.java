@@ -23,10 +23,10 @@ import org.junit.platform.launcher.listeners.TestExecutionSummary.Failure;
 @Tag("campaign")
 class SimulationMutantsTest {
     private static final String WORKERS = "node.worker.WorkerModelTest#everyMessageIsHandledAndEveryWorkerTerminates";
-    private static final String NODES = "replica.RedriveSimulationTest#redrivesRunsAndCleaningHoldUnderFaults";
-    private static final String TOPICS = "replica.TopicSimulationTest#noPublishIsPartialRepeatedOrReorderedUnderFaults";
+    private static final String NODES = "engine.replica.RedriveSimulationTest#redrivesRunsAndCleaningHoldUnderFaults";
+    private static final String TOPICS = "engine.replica.TopicSimulationTest#noPublishIsPartialRepeatedOrReorderedUnderFaults";
     private static final String OUTCOMES =
-            "replica.OutcomeSimulationTest#noOutcomeIsWrongAndEveryWaiterEndsUnderFaults";
+            "engine.replica.OutcomeSimulationTest#noOutcomeIsWrongAndEveryWaiterEndsUnderFaults";
     private static final Map<String, String> CLEARED_SEEDS = new HashMap<>();
 
     enum Mutant {
@@ -42,7 +42,7 @@ class SimulationMutantsTest {
                 "buffer.forEach(each -> each.messages.stream().filter(one -> one.runEnd() == 0).forEach(held::add));"),
         REDRIVE_SKIPS_A_MESSAGE_AT_ITS_READ_LIMIT(
                 NODES,
-                "queue/RedrivePage",
+                "engine/queue/RedrivePage",
                 "messages.get(examined).id() : endId",
                 "messages.get(examined).id() + (readBytes < MAX_READ_BYTES ? 0 : 1) : endId"),
         EXTENSION_COUNTS_FROM_THE_RESPONSE(
@@ -66,66 +66,66 @@ class SimulationMutantsTest {
         QUARANTINE_IS_NEVER_LEFT(WORKERS, "node/worker/Quarantine", "occupant.compareAndSet(worker, null);", ""),
         RUNS_IGNORE_THE_BYTES_OF_A_FETCH(
                 NODES,
-                "queue/LeasedRuns",
+                "engine/queue/LeasedRuns",
                 "new HeadRun(List.of(next), 1, next.fetchBytes())",
                 "new HeadRun(List.of(next), 1, 0)"),
         RUNS_ARE_FOUND_BY_A_SCAN(
-                "queue.CommandWorkTest#tenTimesTheSizeTakesAboutTenTimesTheWork",
-                "queue/LeasedRuns",
+                "engine.queue.CommandWorkTest#tenTimesTheSizeTakesAboutTenTimesTheWork",
+                "engine/queue/LeasedRuns",
                 "queue.tracked.nextInRun(runEnd, next)",
                 "next + 1"),
         RUNS_IGNORE_THE_LIMITS_OF_A_TENANT(
-                NODES, "queue/LeasedRuns", "&& queue.tracked.allowance(tenant, time) > 0", ""),
-        TENANTS_USE_NO_TOKENS(NODES, "queue/Tenants", "buckets.consume(tenant, messages, time);", ""),
+                NODES, "engine/queue/LeasedRuns", "&& queue.tracked.allowance(tenant, time) > 0", ""),
+        TENANTS_USE_NO_TOKENS(NODES, "engine/queue/Tenants", "buckets.consume(tenant, messages, time);", ""),
         TENANT_MISSES_THE_NEW_HEAD_OF_A_GROUP(
-                NODES, "queue/TrackedMessages", "useTenants().onAvailabilityChanged(message);", ""),
+                NODES, "engine/queue/TrackedMessages", "useTenants().onAvailabilityChanged(message);", ""),
         FULL_SUBSCRIBER_MISSES_A_PUBLISH(
-                TOPICS, "queue/Publication", "return subscription.subscriber.dropWhenFull();", "return true;"),
+                TOPICS, "engine/queue/Publication", "return subscription.subscriber.dropWhenFull();", "return true;"),
         RETRY_IS_PUBLISHED_AGAIN(
                 TOPICS,
-                "queue/AtomicSend",
+                "engine/queue/AtomicSend",
                 "if (key != null && content != null) {",
                 "if (key != null && content != null && target.publication == null) {"),
         FILTERED_COPY_HAS_THE_BODY_OF_ITS_NEIGHBOR(
-                TOPICS, "queue/ChangeRuns", "|| slot != run.firstSlot + run.count", ""),
+                TOPICS, "engine/queue/ChangeRuns", "|| slot != run.firstSlot + run.count", ""),
         REDRIVE_SKIPS_A_MESSAGE_AT_ITS_MOVE_LIMIT(
                 NODES,
-                "queue/RedrivePage",
+                "engine/queue/RedrivePage",
                 "&& !moved.isEmpty()) {",
                 "&& !moved.isEmpty()) { return true; } else if (moved == null) {"),
         REDRIVE_SKIPS_A_MESSAGE_AFTER_A_FULL_PAGE(
-                NODES, "queue/RedriveTask", "messages.get(limit - 1).id() + 1", "messages.get(limit - 1).id() + 9"),
+                NODES, "engine/queue/RedriveTask", "messages.get(limit - 1).id() + 1", "messages.get(limit - 1).id() + 9"),
         REPEATED_ACK_REPLACES_THE_RESULT(
                 OUTCOMES,
-                "queue/OutcomeRules",
+                "engine/queue/OutcomeRules",
                 "removes.set(i, queue.tracked.find(deliveries.get(i).id()) != null);",
                 "removes.set(i);"),
         REFUSED_ACK_STORES_ITS_RESULT(
-                "queue.StateScriptsTest#everyCommandIsInAScript",
-                "queue/OutcomeRules",
+                "engine.queue.StateScriptsTest#everyCommandIsInAScript",
+                "engine/queue/OutcomeRules",
                 "index >= 0 && queue.tracked.find(id) == null",
                 "index >= 0"),
         STALE_ACK_STORES_ITS_RESULT(
-                "queue.StateScriptsTest#everyCommandIsInAScript",
-                "queue/OutcomeRules",
+                "engine.queue.StateScriptsTest#everyCommandIsInAScript",
+                "engine/queue/OutcomeRules",
                 "settled.stale().forEach(removes::clear);",
                 ""),
         TAKEN_MESSAGE_JOINS_A_RANGE_OF_SUCCESSES(
-                OUTCOMES, "queue/OutcomeTable", "row.get(KIND) == kind.number()", "kind != null"),
+                OUTCOMES, "engine/queue/OutcomeTable", "row.get(KIND) == kind.number()", "kind != null"),
         SNAPSHOT_WAKES_NO_WAITER(
-                "replica.OutcomeScenariosTest#snapshotEndsTheWaitsOfALaggingMember",
-                "replica/StateWatcher",
+                "engine.replica.OutcomeScenariosTest#snapshotEndsTheWaitsOfALaggingMember",
+                "engine/replica/StateWatcher",
                 "outcomes.onReplaced();",
                 ""),
-        REDRIVE_READS_WITHOUT_LIMIT(NODES, "queue/RedrivePage", "readBytes += size(body);", ""),
-        REDRIVE_MOVES_WITHOUT_LIMIT(NODES, "queue/RedrivePage", "movedBytes += size(body);", ""),
-        REDRIVE_IGNORES_THE_ERROR(NODES, "queue/RedrivePage", "return plan.error() == null ||", "return true ||"),
-        DEAD_LETTERS_MOVE_WITHOUT_LIMIT(NODES, "replica/DeadLetterMover", "|| bytes >= MAX_BYTES", ""),
-        CLEANER_REWRITES_WITHOUT_LIMIT(NODES, "replica/LogCleaner", "bytes += body.length;", ""),
-        CLEANER_GIVES_UP_AT_ITS_LIMIT(NODES, "replica/LogCleaner", "break;", "return List.of();"),
+        REDRIVE_READS_WITHOUT_LIMIT(NODES, "engine/queue/RedrivePage", "readBytes += size(body);", ""),
+        REDRIVE_MOVES_WITHOUT_LIMIT(NODES, "engine/queue/RedrivePage", "movedBytes += size(body);", ""),
+        REDRIVE_IGNORES_THE_ERROR(NODES, "engine/queue/RedrivePage", "return plan.error() == null ||", "return true ||"),
+        DEAD_LETTERS_MOVE_WITHOUT_LIMIT(NODES, "engine/replica/DeadLetterMover", "|| bytes >= MAX_BYTES", ""),
+        CLEANER_REWRITES_WITHOUT_LIMIT(NODES, "engine/replica/LogCleaner", "bytes += body.length;", ""),
+        CLEANER_GIVES_UP_AT_ITS_LIMIT(NODES, "engine/replica/LogCleaner", "break;", "return List.of();"),
         CLEANER_WAITS_FOR_TOO_MUCH_GARBAGE(
                 NODES,
-                "queue/Cleaning",
+                "engine/queue/Cleaning",
                 "&& dead / minGain >= queue.tracked.logBytes()",
                 "&& dead / minGain >= 20 * queue.tracked.logBytes()");
 

@@ -22,8 +22,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Mutation tests for fixes that no simulation covers: each mutant disables one fix in the source, and the named test
- * must then fail. The mutants that simulations detect are in {@link io.raftqueue.internal.replica} and
- * {@link io.raftqueue.internal.consensus}.
+ * must then fail. The mutants that simulations detect are in {@link io.raftqueue.internal.engine.replica} and
+ * {@link io.raftqueue.internal.engine.consensus}.
  */
 @Tag("campaign")
 class SourceMutantsTest {
@@ -116,7 +116,7 @@ class SourceMutantsTest {
         A_RETRY_IN_ANOTHER_TRACE_IS_REFUSED(
                 "node.TracesTest#aRetryWithAKeyMayHaveAnotherTrace",
                 change(
-                        "queue/AtomicSend",
+                        "engine/queue/AtomicSend",
                         "message.fingerprint(0, queues.rules())",
                         "message.fingerprint(0, Rules.of(5))")),
         FAILED_DRAIN_LOSES_MESSAGES(
@@ -139,46 +139,46 @@ class SourceMutantsTest {
                         "return Objects.requireNonNull(codec.decode(message), \"the codec returned null\");",
                         "return codec.decode(message);")),
         PRIORITY_WAITS_FOR_OLDER_MESSAGES(
-                "queue.StateScriptsTest#scripts", change("queue/QueueData", " || ready.priority > 0) {", ") {")),
+                "engine.queue.StateScriptsTest#scripts", change("engine/queue/QueueData", " || ready.priority > 0) {", ") {")),
         RETURNED_MESSAGE_REGAINS_A_LOST_NAME(
-                "queue.StateScriptsTest#scripts", change("queue/RecentTakes", "message.lostName = true;", "")),
+                "engine.queue.StateScriptsTest#scripts", change("engine/queue/RecentTakes", "message.lostName = true;", "")),
         STALE_MOVE_IS_APPLIED(
-                "queue.StateScriptsTest#scripts",
-                change("queue/DeadLetterMoves", "message.entry > command.readAtIndex()", "message.entry < 0")),
+                "engine.queue.StateScriptsTest#scripts",
+                change("engine/queue/DeadLetterMoves", "message.entry > command.readAtIndex()", "message.entry < 0")),
         RATE_LIMIT_WAKES_NO_CONSUMER(
-                "replica.JobSimulationTest#aLimitedQueueReachesItsRate",
-                change("queue/QueueData", "Math.min(next, rateLimit.nextDue())", "next")),
+                "engine.replica.JobSimulationTest#aLimitedQueueReachesItsRate",
+                change("engine/queue/QueueData", "Math.min(next, rateLimit.nextDue())", "next")),
 
         STOPPED_NODE_KEEPS_LEADERSHIP(
                 "node.ClusterScenariosTest#stoppedLeaderTransfersLeadership",
                 change(
-                        "replica/ReplicaFacade",
+                        "engine/replica/ReplicaFacade",
                         "core.membership.reachability().transferLeadership(any -> true, core.now());",
                         "return true;")),
         DRAINED_LEADER_KEEPS_LEADERSHIP(
-                "replica.runtime.GracefulShutdownTest#closeDrainsCallsAndTransfersLeadership",
+                "engine.replica.runtime.GracefulShutdownTest#closeDrainsCallsAndTransfersLeadership",
                 change(
-                        "replica/ReplicaFacade",
+                        "engine/replica/ReplicaFacade",
                         "core.membership.reachability().transferLeadership(any -> true, core.now());",
                         "return true;")),
         SHUTDOWN_DOES_NOT_DRAIN_CALLS(
-                "replica.runtime.GracefulShutdownTest#closeDrainsCallsAndTransfersLeadership",
+                "engine.replica.runtime.GracefulShutdownTest#closeDrainsCallsAndTransfersLeadership",
                 change(
-                        "replica/ReplicaFacade",
+                        "engine/replica/ReplicaFacade",
                         "if (!core.session.idle()) {\n            return false;",
                         "if (!core.session.idle()) {\n            return true;")),
         SHUTDOWN_DOES_NOT_AWAIT_THE_TRANSFER(
-                "replica.runtime.GracefulShutdownTest#closeWaitsForTheTransfer",
-                change("replica/ReplicaFacade", "|| members.voters().size() < 2;", "|| members.voters().size() > 0;")),
+                "engine.replica.runtime.GracefulShutdownTest#closeWaitsForTheTransfer",
+                change("engine/replica/ReplicaFacade", "|| members.voters().size() < 2;", "|| members.voters().size() > 0;")),
         SHUTDOWN_TIMEOUT_IS_ZERO(
-                "replica.runtime.GracefulShutdownTest#closeWaitsForTheTransfer",
+                "engine.replica.runtime.GracefulShutdownTest#closeWaitsForTheTransfer",
                 change(
-                        "replica/runtime/RunningReplica",
+                        "engine/replica/runtime/RunningReplica",
                         "GRACEFUL_SHUTDOWN_NANOS = TimeUnit.SECONDS.toNanos(3);",
                         "GRACEFUL_SHUTDOWN_NANOS = 0;")),
         OLDER_CONNECTION_REPLACES_THE_NEWER(
-                "tls.ReplacedConnectionTest#olderConnectionIsClosedThoughItsGreetingIsProcessedLast",
-                change("net/InboundConnection", "sequence > other.sequence", "sequence != other.sequence")),
+                "base.tls.ReplacedConnectionTest#olderConnectionIsClosedThoughItsGreetingIsProcessedLast",
+                change("engine/net/InboundConnection", "sequence > other.sequence", "sequence != other.sequence")),
         RETRIED_PUT_BACK_FORGETS_ITS_FAILURE(
                 "node.PutBackTest#pollReportsWhyPutBackFails",
                 change(
@@ -186,29 +186,29 @@ class SourceMutantsTest {
                         "Command command = command(messages);",
                         "Command command = command(messages); lastFailures.clear();")),
         LAGGING_FOLLOWER_IS_READY(
-                "replica.ReadinessTest#notReadyUntilCaughtUp",
+                "engine.replica.ReadinessTest#notReadyUntilCaughtUp",
                 change(
-                        "replica/status/Readiness",
+                        "engine/replica/status/Readiness",
                         "if (probeSucceededRecently(now)) {",
                         "if (f.log().appliedIndex() == f.log().commitIndex()) {")),
         LOG_IS_NOT_RETAINED_FOR_ABSENT_MEMBER(
-                "log.SpaceAmplificationTest#logIsRetainedForLaggingMember",
-                change("log/Reclaimer", "return freeSpace <= 0 ? 0 :", "return freeSpace != 0 ? 0 :")),
+                "engine.log.SpaceAmplificationTest#logIsRetainedForLaggingMember",
+                change("engine/log/Reclaimer", "return freeSpace <= 0 ? 0 :", "return freeSpace != 0 ? 0 :")),
         TRANSFER_RESENDS_LOCAL_MESSAGES(
-                "log.SnapshotTransferTest#bodiesTheReceiverHasAreSkipped",
-                change("log/IncomingSnapshot", "            copyFromLocalLog();", "")),
+                "engine.log.SnapshotTransferTest#bodiesTheReceiverHasAreSkipped",
+                change("engine/log/IncomingSnapshot", "            copyFromLocalLog();", "")),
         REJOIN_SKIPS_THE_MARKER(
-                "replica.RejoinScenariosTest#crashAtEveryStepForgetsNothing",
+                "engine.replica.RejoinScenariosTest#crashAtEveryStepForgetsNothing",
                 change(
-                        "log/RejoinFiles",
+                        "engine/log/RejoinFiles",
                         "        marker.write(disk);",
                         "replaceIncarnation(disk, marker, () -> new UUID(7, 7)); marker.write(disk);")),
         SNAPSHOT_DROPS_QUEUES_OF_THE_NEXT_ONE(
-                "log.MessagesAndSnapshotsTest#queueCreatedAndDeletedAroundPendingSnapshotsDoesNotBreakRecovery",
-                change("log/MessageIndex", "for (long uid : draft.dropped()) {", "for (long uid : dropped()) {")),
+                "engine.log.MessagesAndSnapshotsTest#queueCreatedAndDeletedAroundPendingSnapshotsDoesNotBreakRecovery",
+                change("engine/log/MessageIndex", "for (long uid : draft.dropped()) {", "for (long uid : dropped()) {")),
         A_NODE_DOES_NOT_START_AFTER_TWO_SNAPSHOTS(
-                "replica.SnapshotsOnBusyDiskTest#nodeRestartsAfterQueueWasDeletedBetweenSnapshots",
-                change("log/MessageIndex", "for (long uid : draft.dropped()) {", "for (long uid : dropped()) {"));
+                "engine.replica.SnapshotsOnBusyDiskTest#nodeRestartsAfterQueueWasDeletedBetweenSnapshots",
+                change("engine/log/MessageIndex", "for (long uid : draft.dropped()) {", "for (long uid : dropped()) {"));
 
         private final String test;
         final List<Change> changes;

@@ -7,7 +7,7 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.Subscription;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.http.monitoring.PrometheusExporter;
-import io.raftqueue.internal.spi.InternalNode;
+import io.raftqueue.internal.model.spi.InternalNode;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;

@@ -1,8 +1,8 @@
 package io.raftqueue.simulation;
 
-import io.raftqueue.internal.command.Setting;
-import io.raftqueue.internal.settings.QueueSetting;
-import io.raftqueue.internal.text.TimeText;
+import io.raftqueue.internal.base.text.TimeText;
+import io.raftqueue.internal.model.command.Setting;
+import io.raftqueue.internal.model.settings.QueueSetting;
 import java.util.LinkedHashMap;
 import java.util.Map;
 

@@ -1,6 +1,6 @@
 package io.raftqueue.simulation;
 
-import io.raftqueue.internal.tls.Der;
+import io.raftqueue.internal.base.tls.Der;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.math.BigInteger;

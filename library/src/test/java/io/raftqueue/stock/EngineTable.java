@@ -1,8 +1,8 @@
 package io.raftqueue.stock;
 
-import io.raftqueue.internal.consensus.ConsensusProofs;
-import io.raftqueue.internal.log.LogProofs;
-import io.raftqueue.internal.replica.ReplicaProofs;
+import io.raftqueue.internal.engine.consensus.ConsensusProofs;
+import io.raftqueue.internal.engine.log.LogProofs;
+import io.raftqueue.internal.engine.replica.ReplicaProofs;
 import java.util.ArrayList;
 import java.util.List;
 

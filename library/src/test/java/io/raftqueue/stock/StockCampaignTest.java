@@ -2,7 +2,7 @@ package io.raftqueue.stock;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftqueue.internal.consensus.ConsensusCluster;
+import io.raftqueue.internal.engine.consensus.ConsensusCluster;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;

@@ -1,6 +1,6 @@
 package io.raftqueue.server;
 
-import io.raftqueue.internal.text.Name;
+import io.raftqueue.internal.base.text.Name;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.secrets.CertificateDirectory;
 import io.raftqueue.server.secrets.Host;

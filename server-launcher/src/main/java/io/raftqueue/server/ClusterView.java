@@ -1,8 +1,8 @@
 package io.raftqueue.server;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.raftqueue.internal.httpclient.ServerAddress;
-import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.internal.base.text.HostPort;
+import io.raftqueue.internal.client.http.ServerAddress;
 import io.raftqueue.server.client.ClusterClient;
 import io.raftqueue.server.client.NodeClient;
 import java.io.IOException;

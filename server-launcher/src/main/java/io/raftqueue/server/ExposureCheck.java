@@ -1,6 +1,6 @@
 package io.raftqueue.server;
 
-import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.internal.base.text.HostPort;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import java.net.InetAddress;
 import java.net.UnknownHostException;

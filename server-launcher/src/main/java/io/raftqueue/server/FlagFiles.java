@@ -1,6 +1,6 @@
 package io.raftqueue.server;
 
-import io.raftqueue.internal.text.TextFile;
+import io.raftqueue.internal.base.text.TextFile;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import java.io.File;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package io.raftqueue.server;
 
-import io.raftqueue.internal.text.NodeOption;
+import io.raftqueue.internal.base.text.NodeOption;
 import io.raftqueue.server.client.ClientCredentials;
 import io.raftqueue.server.client.ServerOptions;
 import io.raftqueue.server.client.terminal.CommandFailure;

@@ -1,6 +1,6 @@
 package io.raftqueue.server;
 
-import io.raftqueue.internal.log.LogInspector;
+import io.raftqueue.internal.engine.log.LogInspector;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;

@@ -12,9 +12,9 @@ import ch.qos.logback.core.filter.Filter;
 import ch.qos.logback.core.joran.spi.ConsoleTarget;
 import ch.qos.logback.core.spi.ContextAwareBase;
 import ch.qos.logback.core.spi.FilterReply;
-import io.raftqueue.internal.replica.status.ClockSkewMonitor;
-import io.raftqueue.internal.replica.status.ClusterEventLog;
-import io.raftqueue.internal.replica.status.FullQueueMonitor;
+import io.raftqueue.internal.engine.replica.status.ClockSkewMonitor;
+import io.raftqueue.internal.engine.replica.status.ClusterEventLog;
+import io.raftqueue.internal.engine.replica.status.FullQueueMonitor;
 import java.io.File;
 import java.util.List;
 
@@ -37,7 +37,7 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
         root.setLevel(Level.WARN);
         context.getLogger(LogSetup.class.getPackageName()).setLevel(Level.INFO);
         // Logs certificate reloads.
-        context.getLogger("io.raftqueue.internal.tls").setLevel(Level.INFO);
+        context.getLogger("io.raftqueue.internal.base.tls").setLevel(Level.INFO);
 
         // These warn whenever a member stops or pauses, which the node reports itself.
         for (String protocol : List.of("pbcast", "UNICAST3", "MERGE3", "FD_ALL3")) {

@@ -1,6 +1,6 @@
 package io.raftqueue.server;
 
-import io.raftqueue.internal.text.NodeOption;
+import io.raftqueue.internal.base.text.NodeOption;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.client.terminal.Output;
 import java.io.PrintWriter;

@@ -1,6 +1,6 @@
 package io.raftqueue.server;
 
-import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.internal.base.text.HostPort;
 import io.raftqueue.server.secrets.CertificateDirectory;
 import java.io.IOException;
 import java.security.GeneralSecurityException;

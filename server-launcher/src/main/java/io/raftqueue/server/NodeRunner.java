@@ -3,7 +3,7 @@ package io.raftqueue.server;
 import io.raftqueue.MembershipException;
 import io.raftqueue.NodeListener;
 import io.raftqueue.NodeStatus;
-import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.internal.base.text.HostPort;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;

@@ -1,7 +1,7 @@
 package io.raftqueue.server;
 
-import io.raftqueue.internal.log.BackupReader;
-import io.raftqueue.internal.replica.offline.BackupRestore;
+import io.raftqueue.internal.engine.log.BackupReader;
+import io.raftqueue.internal.engine.replica.offline.BackupRestore;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.client.terminal.OptionValue;
 import io.raftqueue.server.client.terminal.Progress;

@@ -1,13 +1,13 @@
 package io.raftqueue.server;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import io.raftqueue.internal.platform.PortableFiles;
-import io.raftqueue.internal.replica.runtime.OwnAddress;
-import io.raftqueue.internal.text.HostPort;
-import io.raftqueue.internal.text.HostPort.Use;
-import io.raftqueue.internal.text.Name;
-import io.raftqueue.internal.text.TimeLimits;
-import io.raftqueue.internal.text.VoterCount;
+import io.raftqueue.internal.base.platform.PortableFiles;
+import io.raftqueue.internal.base.text.HostPort;
+import io.raftqueue.internal.base.text.HostPort.Use;
+import io.raftqueue.internal.base.text.Name;
+import io.raftqueue.internal.base.text.TimeLimits;
+import io.raftqueue.internal.base.text.VoterCount;
+import io.raftqueue.internal.engine.replica.runtime.OwnAddress;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.client.terminal.OptionValue;
 import java.io.IOException;

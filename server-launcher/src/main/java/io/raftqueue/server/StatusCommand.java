@@ -1,7 +1,7 @@
 package io.raftqueue.server;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.raftqueue.internal.httpclient.ServerAddress;
+import io.raftqueue.internal.client.http.ServerAddress;
 import io.raftqueue.server.client.ClientCredentials;
 import io.raftqueue.server.client.ClusterClient;
 import io.raftqueue.server.client.MemberTexts;

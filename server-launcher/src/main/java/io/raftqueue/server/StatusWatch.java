@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.raftqueue.NodeFigure;
-import io.raftqueue.internal.text.TimeText;
+import io.raftqueue.internal.base.text.TimeText;
 import io.raftqueue.server.client.ClusterClient;
 import io.raftqueue.server.client.MemberTexts;
 import io.raftqueue.server.client.terminal.CommandFailure;

@@ -1,9 +1,9 @@
 package io.raftqueue.server;
 
-import io.raftqueue.internal.access.AccessFile;
-import io.raftqueue.internal.access.AccessKey;
-import io.raftqueue.internal.access.AccessLine;
-import io.raftqueue.internal.access.ClientRole;
+import io.raftqueue.internal.base.access.AccessFile;
+import io.raftqueue.internal.base.access.AccessKey;
+import io.raftqueue.internal.base.access.AccessLine;
+import io.raftqueue.internal.base.access.ClientRole;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -2,8 +2,8 @@ package io.raftqueue.server;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.raftqueue.NodeFigure;
-import io.raftqueue.internal.text.ByteText;
-import io.raftqueue.internal.text.Shortage;
+import io.raftqueue.internal.base.text.ByteText;
+import io.raftqueue.internal.base.text.Shortage;
 import io.raftqueue.server.client.terminal.Output;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -6,7 +6,7 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.Subscription;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
-import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.internal.base.text.HostPort;
 import io.raftqueue.server.client.NodeClient;
 import io.raftqueue.simulation.Prerequisites;
 import java.io.IOException;

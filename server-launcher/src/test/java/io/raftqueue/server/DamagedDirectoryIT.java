@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.internal.log.LogInspector;
+import io.raftqueue.internal.engine.log.LogInspector;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;

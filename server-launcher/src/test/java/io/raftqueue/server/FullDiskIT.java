@@ -3,7 +3,7 @@ package io.raftqueue.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftqueue.internal.log.LogInspector;
+import io.raftqueue.internal.engine.log.LogInspector;
 import io.raftqueue.server.client.NodeClient.Response;
 import io.raftqueue.server.faults.LoopDisk;
 import io.raftqueue.simulation.Prerequisites;

@@ -2,7 +2,7 @@ package io.raftqueue.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftqueue.internal.replica.LoggedLines;
+import io.raftqueue.internal.engine.replica.LoggedLines;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.Map;

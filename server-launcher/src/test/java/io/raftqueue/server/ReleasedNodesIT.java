@@ -9,7 +9,7 @@ import io.raftqueue.NoLeaderException;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.SendOptions;
-import io.raftqueue.internal.text.ReservedHeaders;
+import io.raftqueue.internal.base.text.ReservedHeaders;
 import io.raftqueue.released.Releases;
 import io.raftqueue.released.ReleasesSince;
 import io.raftqueue.server.ReleasedClientsIT.Level10Program;

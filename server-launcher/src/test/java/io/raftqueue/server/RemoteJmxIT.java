@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.internal.base.text.HostPort;
 import io.raftqueue.server.client.ClientCredentials;
 import io.raftqueue.server.client.NodeClient;
 import io.raftqueue.server.secrets.Trust;

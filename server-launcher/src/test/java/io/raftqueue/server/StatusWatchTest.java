@@ -8,7 +8,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import io.raftqueue.RaftNode;
 import io.raftqueue.http.HttpAdapter;
-import io.raftqueue.internal.httpclient.ServerAddresses;
+import io.raftqueue.internal.client.http.ServerAddresses;
 import io.raftqueue.server.client.ClientCredentials;
 import io.raftqueue.server.client.ClusterClient;
 import java.io.IOException;

@@ -3,12 +3,12 @@ package io.raftqueue.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftqueue.internal.consensus.RaftMessage;
-import io.raftqueue.internal.consensus.RaftMessage.AppendResponse;
-import io.raftqueue.internal.consensus.RaftMessage.VoteRequest;
-import io.raftqueue.internal.consensus.RaftMessage.VoteResponse;
-import io.raftqueue.internal.consensus.RaftMessageCodec;
-import io.raftqueue.internal.wire.WireReader;
+import io.raftqueue.internal.base.wire.WireReader;
+import io.raftqueue.internal.engine.consensus.RaftMessage;
+import io.raftqueue.internal.engine.consensus.RaftMessage.AppendResponse;
+import io.raftqueue.internal.engine.consensus.RaftMessage.VoteRequest;
+import io.raftqueue.internal.engine.consensus.RaftMessage.VoteResponse;
+import io.raftqueue.internal.engine.consensus.RaftMessageCodec;
 import io.raftqueue.server.faults.SystemCalls;
 import io.raftqueue.server.faults.SystemCalls.Call;
 import io.raftqueue.simulation.Prerequisites;

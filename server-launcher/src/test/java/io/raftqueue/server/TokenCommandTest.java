@@ -2,9 +2,9 @@ package io.raftqueue.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftqueue.internal.access.AccessFile;
-import io.raftqueue.internal.access.Client;
-import io.raftqueue.internal.access.ClientRole;
+import io.raftqueue.internal.base.access.AccessFile;
+import io.raftqueue.internal.base.access.Client;
+import io.raftqueue.internal.base.access.ClientRole;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import java.io.PrintWriter;
 import java.io.StringReader;

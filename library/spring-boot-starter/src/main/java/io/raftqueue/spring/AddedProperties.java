@@ -2,9 +2,9 @@ package io.raftqueue.spring;
 
 import io.raftqueue.Engine;
 import io.raftqueue.Transport;
-import io.raftqueue.internal.settings.QueueSetting;
-import io.raftqueue.internal.settings.SettingValues;
-import io.raftqueue.internal.text.TimeText;
+import io.raftqueue.internal.base.text.TimeText;
+import io.raftqueue.internal.model.settings.QueueSetting;
+import io.raftqueue.internal.model.settings.SettingValues;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashMap;

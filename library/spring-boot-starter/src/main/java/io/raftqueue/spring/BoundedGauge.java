@@ -1,7 +1,7 @@
 package io.raftqueue.spring;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.raftqueue.internal.lifecycle.DaemonThreads;
+import io.raftqueue.internal.base.lifecycle.DaemonThreads;
 import io.raftqueue.spring.internal.support.Futures;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;

@@ -7,7 +7,7 @@ import io.micrometer.tracing.Tracer;
 import io.micrometer.tracing.propagation.Propagator;
 import io.raftqueue.QueueProvider;
 import io.raftqueue.Tracing;
-import io.raftqueue.internal.spi.InternalNode;
+import io.raftqueue.internal.model.spi.InternalNode;
 import io.raftqueue.spring.internal.support.Observations;
 import io.raftqueue.spring.internal.support.WorkerSpan;
 import java.util.Map;

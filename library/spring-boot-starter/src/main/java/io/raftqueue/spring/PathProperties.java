@@ -1,6 +1,6 @@
 package io.raftqueue.spring;
 
-import io.raftqueue.internal.platform.PortableFiles;
+import io.raftqueue.internal.base.platform.PortableFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -6,7 +6,7 @@ import io.raftqueue.RaftNodeBuilder;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.RaftQueueClientBuilder;
 import io.raftqueue.Tls;
-import io.raftqueue.internal.text.NodeOption;
+import io.raftqueue.internal.base.text.NodeOption;
 import io.raftqueue.spring.internal.support.SetupException;
 import java.util.List;
 import java.util.Optional;

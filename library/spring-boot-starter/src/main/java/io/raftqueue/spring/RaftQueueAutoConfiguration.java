@@ -3,7 +3,7 @@ package io.raftqueue.spring;
 import io.micrometer.observation.ObservationRegistry;
 import io.raftqueue.QueueProvider;
 import io.raftqueue.RaftNode;
-import io.raftqueue.internal.spi.InternalNode;
+import io.raftqueue.internal.model.spi.InternalNode;
 import io.raftqueue.spring.internal.declaration.QueueConfigurer;
 import io.raftqueue.spring.internal.listener.ListenerContainer;
 import io.raftqueue.spring.internal.listener.ListenerScanner;

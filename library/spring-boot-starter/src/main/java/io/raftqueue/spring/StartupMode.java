@@ -1,7 +1,7 @@
 package io.raftqueue.spring;
 
 import io.raftqueue.RaftNodeBuilder;
-import io.raftqueue.internal.text.VoterCount;
+import io.raftqueue.internal.base.text.VoterCount;
 import io.raftqueue.spring.internal.support.SetupException;
 import java.util.ArrayList;
 import java.util.List;

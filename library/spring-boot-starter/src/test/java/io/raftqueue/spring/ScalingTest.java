@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.raftqueue.MemberStatus;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.RaftNode;
-import io.raftqueue.internal.spi.InternalNode;
+import io.raftqueue.internal.model.spi.InternalNode;
 import io.raftqueue.pages.Page;
 import io.raftqueue.simulation.FreePorts;
 import java.io.IOException;

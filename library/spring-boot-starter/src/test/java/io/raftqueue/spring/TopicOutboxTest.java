@@ -11,7 +11,7 @@ import io.raftqueue.SendOptions;
 import io.raftqueue.Subscription;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
-import io.raftqueue.internal.command.Subscriber;
+import io.raftqueue.internal.model.command.Subscriber;
 import io.raftqueue.spring.Applications.StarterOnly;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.raftqueue.internal.http;
 
 import io.raftqueue.SendOptions;
-import io.raftqueue.internal.spi.SizeLimit;
+import io.raftqueue.internal.model.spi.SizeLimit;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

@@ -1,8 +1,8 @@
 package io.raftqueue.internal.http;
 
-import io.raftqueue.internal.text.Name;
-import io.raftqueue.internal.text.ReleasedPhrase;
-import io.raftqueue.internal.text.TimeText;
+import io.raftqueue.internal.base.text.Name;
+import io.raftqueue.internal.base.text.ReleasedPhrase;
+import io.raftqueue.internal.base.text.TimeText;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;

@@ -6,7 +6,7 @@ import io.raftqueue.MembershipException.Reason;
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.OutcomeUnknownException;
-import io.raftqueue.internal.time.Clock;
+import io.raftqueue.internal.base.time.Clock;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;

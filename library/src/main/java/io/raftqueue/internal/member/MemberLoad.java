@@ -2,12 +2,12 @@ package io.raftqueue.internal.member;
 
 import io.raftqueue.NodeFigure;
 import io.raftqueue.NodeStatus;
-import io.raftqueue.internal.command.QueueUsage;
-import io.raftqueue.internal.heap.ConnectionUsage;
-import io.raftqueue.internal.replica.runtime.Replica;
-import io.raftqueue.internal.spi.NodeLoad;
-import io.raftqueue.internal.text.Shortage;
-import io.raftqueue.internal.time.Clock;
+import io.raftqueue.internal.base.heap.ConnectionUsage;
+import io.raftqueue.internal.base.text.Shortage;
+import io.raftqueue.internal.base.time.Clock;
+import io.raftqueue.internal.engine.replica.runtime.Replica;
+import io.raftqueue.internal.model.command.QueueUsage;
+import io.raftqueue.internal.model.spi.NodeLoad;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

@@ -1,14 +1,14 @@
 package io.raftqueue.internal.member;
 
 import io.raftqueue.codec.EncodedMessage;
-import io.raftqueue.internal.backend.OutcomeSource;
-import io.raftqueue.internal.command.MessageBody;
-import io.raftqueue.internal.command.OutcomeLookup;
-import io.raftqueue.internal.command.StoredOutcome;
+import io.raftqueue.internal.engine.replica.runtime.Replica;
+import io.raftqueue.internal.model.backend.OutcomeSource;
+import io.raftqueue.internal.model.command.MessageBody;
+import io.raftqueue.internal.model.command.OutcomeLookup;
+import io.raftqueue.internal.model.command.StoredOutcome;
+import io.raftqueue.internal.model.spi.JobState;
 import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.node.fetch.FetchedMessage;
-import io.raftqueue.internal.replica.runtime.Replica;
-import io.raftqueue.internal.spi.JobState;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -56,7 +56,7 @@ record MemberOutcomes(Replica replica, Executor readers) implements OutcomeSourc
         return body == 0 ? null : replica.body(outcome.bodyQueue(), body);
     }
 
-    /** See {@link io.raftqueue.internal.spi.InternalNode#jobStates}. */
+    /** See {@link io.raftqueue.internal.model.spi.InternalNode#jobStates}. */
     Map<Long, JobState> jobStates(String queue, List<Long> ids) {
         Map<Long, JobState> jobs = new HashMap<>();
         List<OutcomeLookup> lookups =

@@ -1,9 +1,9 @@
 package io.raftqueue.internal.member;
 
 import io.raftqueue.Role;
-import io.raftqueue.internal.command.DeliveryCommand.PassTime;
+import io.raftqueue.internal.base.time.SkippingClock;
+import io.raftqueue.internal.model.command.DeliveryCommand.PassTime;
 import io.raftqueue.internal.node.async.Calls;
-import io.raftqueue.internal.time.SkippingClock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;

@@ -1,12 +1,12 @@
 package io.raftqueue.internal.node;
 
 import io.raftqueue.codec.EncodedMessage;
-import io.raftqueue.internal.backend.QueueBackend;
-import io.raftqueue.internal.command.MessageBody;
-import io.raftqueue.internal.command.ReplicatedQueueStats;
-import io.raftqueue.internal.command.Selection;
-import io.raftqueue.internal.command.StoredMessage;
-import io.raftqueue.internal.command.StoredState;
+import io.raftqueue.internal.model.backend.QueueBackend;
+import io.raftqueue.internal.model.command.MessageBody;
+import io.raftqueue.internal.model.command.ReplicatedQueueStats;
+import io.raftqueue.internal.model.command.Selection;
+import io.raftqueue.internal.model.command.StoredMessage;
+import io.raftqueue.internal.model.command.StoredState;
 import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.node.fetch.FetchedMessage;
 import java.util.ArrayDeque;

@@ -1,8 +1,8 @@
 package io.raftqueue.internal.node;
 
-import io.raftqueue.internal.backend.CallbackCarrier;
-import io.raftqueue.internal.lifecycle.DaemonThreads;
-import io.raftqueue.internal.lifecycle.Supervisor;
+import io.raftqueue.internal.base.lifecycle.DaemonThreads;
+import io.raftqueue.internal.base.lifecycle.Supervisor;
+import io.raftqueue.internal.model.backend.CallbackCarrier;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;

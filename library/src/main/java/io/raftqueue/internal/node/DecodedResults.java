@@ -1,8 +1,8 @@
 package io.raftqueue.internal.node;
 
 import io.raftqueue.CodecException;
-import io.raftqueue.internal.backend.LimitedWarnings;
-import io.raftqueue.internal.time.Clock;
+import io.raftqueue.internal.base.time.Clock;
+import io.raftqueue.internal.model.backend.LimitedWarnings;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;

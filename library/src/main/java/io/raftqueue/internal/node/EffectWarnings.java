@@ -2,10 +2,10 @@ package io.raftqueue.internal.node;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.SendOptions;
-import io.raftqueue.internal.command.ReplicatedQueueStats;
-import io.raftqueue.internal.settings.Effects;
-import io.raftqueue.internal.settings.QueueSetting;
-import io.raftqueue.internal.spi.InternalNode;
+import io.raftqueue.internal.model.command.ReplicatedQueueStats;
+import io.raftqueue.internal.model.settings.Effects;
+import io.raftqueue.internal.model.settings.QueueSetting;
+import io.raftqueue.internal.model.spi.InternalNode;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.LinkedHashMap;

@@ -2,7 +2,7 @@ package io.raftqueue.internal.node;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.ClosedException;
-import io.raftqueue.internal.lifecycle.Lifecycle;
+import io.raftqueue.internal.base.lifecycle.Lifecycle;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 

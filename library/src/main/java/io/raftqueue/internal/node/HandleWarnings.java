@@ -1,6 +1,6 @@
 package io.raftqueue.internal.node;
 
-import io.raftqueue.internal.backend.LimitedWarnings;
+import io.raftqueue.internal.model.backend.LimitedWarnings;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

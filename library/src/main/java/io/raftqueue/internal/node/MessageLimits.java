@@ -3,8 +3,8 @@ package io.raftqueue.internal.node;
 import io.raftqueue.ErrorCause;
 import io.raftqueue.ErrorCode;
 import io.raftqueue.MessageTooLargeException;
-import io.raftqueue.internal.command.MessageBody;
-import io.raftqueue.internal.spi.SizeLimit;
+import io.raftqueue.internal.model.command.MessageBody;
+import io.raftqueue.internal.model.spi.SizeLimit;
 
 /** Checks new messages for one queue against the size limits of this node or client. */
 final class MessageLimits {

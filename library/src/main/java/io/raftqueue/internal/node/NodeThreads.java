@@ -1,7 +1,7 @@
 package io.raftqueue.internal.node;
 
-import io.raftqueue.internal.lifecycle.Supervisor;
-import io.raftqueue.internal.time.Clock;
+import io.raftqueue.internal.base.lifecycle.Supervisor;
+import io.raftqueue.internal.base.time.Clock;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;

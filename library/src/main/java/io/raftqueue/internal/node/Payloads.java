@@ -5,10 +5,10 @@ import io.raftqueue.SendOptions;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.EncodedPayload;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.internal.command.MessageBody;
-import io.raftqueue.internal.text.Causes;
-import io.raftqueue.internal.text.ReservedHeaders;
-import io.raftqueue.internal.time.Clock;
+import io.raftqueue.internal.base.text.Causes;
+import io.raftqueue.internal.base.text.ReservedHeaders;
+import io.raftqueue.internal.base.time.Clock;
+import io.raftqueue.internal.model.command.MessageBody;
 import java.util.LinkedHashMap;
 import java.util.Objects;
 

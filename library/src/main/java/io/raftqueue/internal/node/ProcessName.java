@@ -1,7 +1,7 @@
 package io.raftqueue.internal.node;
 
-import io.raftqueue.internal.platform.Platform;
-import io.raftqueue.internal.text.ConsumerName;
+import io.raftqueue.internal.base.platform.Platform;
+import io.raftqueue.internal.base.text.ConsumerName;
 import java.io.IOException;
 
 /** The default name of this process's consumers, such as {@code 4711@web-1}. Determined on first use. */

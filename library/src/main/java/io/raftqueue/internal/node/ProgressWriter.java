@@ -1,8 +1,8 @@
 package io.raftqueue.internal.node;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.raftqueue.internal.backend.ThreadOrder;
-import io.raftqueue.internal.command.MessageBody;
+import io.raftqueue.internal.model.backend.ThreadOrder;
+import io.raftqueue.internal.model.command.MessageBody;
 import io.raftqueue.internal.node.async.Calls;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;

@@ -1,14 +1,14 @@
 package io.raftqueue.internal.node;
 
 import io.raftqueue.OutcomeUnknownException;
-import io.raftqueue.internal.backend.QueueMap;
-import io.raftqueue.internal.command.Command;
-import io.raftqueue.internal.command.ConfigureOptions;
-import io.raftqueue.internal.command.ReplicatedQueueStats.Settings;
-import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.model.backend.QueueMap;
+import io.raftqueue.internal.model.command.Command;
+import io.raftqueue.internal.model.command.ConfigureOptions;
+import io.raftqueue.internal.model.command.ReplicatedQueueStats.Settings;
+import io.raftqueue.internal.model.command.Result;
+import io.raftqueue.internal.model.settings.QueueSetting;
+import io.raftqueue.internal.model.settings.SettingValues;
 import io.raftqueue.internal.node.async.Calls;
-import io.raftqueue.internal.settings.QueueSetting;
-import io.raftqueue.internal.settings.SettingValues;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;

@@ -1,6 +1,6 @@
 package io.raftqueue.internal.node;
 
-import io.raftqueue.internal.command.DeliveryCommand.Delivery;
+import io.raftqueue.internal.model.command.DeliveryCommand.Delivery;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
@@ -32,7 +32,7 @@ final class Receipts {
 
     /**
      * @param secret supplies the secret shared by all members, which is 0 until the first lease
-     * @param clusterUid see {@link io.raftqueue.internal.backend.QueueBackend#clusterUid}
+     * @param clusterUid see {@link io.raftqueue.internal.model.backend.QueueBackend#clusterUid}
      */
     Receipts(LongSupplier secret, LongUnaryOperator clusterUid) {
         this.clusterUid = clusterUid;

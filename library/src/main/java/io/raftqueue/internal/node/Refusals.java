@@ -10,14 +10,14 @@ import io.raftqueue.OverloadedException;
 import io.raftqueue.QueueFullException;
 import io.raftqueue.QueueSettings;
 import io.raftqueue.RaftQueueException;
-import io.raftqueue.internal.command.Feature;
-import io.raftqueue.internal.command.ReplicatedQueueStats;
-import io.raftqueue.internal.command.Result;
-import io.raftqueue.internal.command.SendingCommand;
-import io.raftqueue.internal.command.StartRedrive;
-import io.raftqueue.internal.command.TopicRefusals;
-import io.raftqueue.internal.text.ReleasedPhrase;
-import io.raftqueue.internal.text.TimeText;
+import io.raftqueue.internal.base.text.ReleasedPhrase;
+import io.raftqueue.internal.base.text.TimeText;
+import io.raftqueue.internal.model.command.Feature;
+import io.raftqueue.internal.model.command.ReplicatedQueueStats;
+import io.raftqueue.internal.model.command.Result;
+import io.raftqueue.internal.model.command.SendingCommand;
+import io.raftqueue.internal.model.command.StartRedrive;
+import io.raftqueue.internal.model.command.TopicRefusals;
 import java.util.List;
 
 /** Turns the state machine's refusals into exceptions that state the cause and the remedy. */

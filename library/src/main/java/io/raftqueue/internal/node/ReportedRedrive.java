@@ -1,9 +1,9 @@
 package io.raftqueue.internal.node;
 
 import io.raftqueue.RedriveStatus;
-import io.raftqueue.internal.command.RedriveProgress;
-import io.raftqueue.internal.command.ReplicatedQueueStats;
-import io.raftqueue.internal.spi.QueueMetric;
+import io.raftqueue.internal.model.command.RedriveProgress;
+import io.raftqueue.internal.model.command.ReplicatedQueueStats;
+import io.raftqueue.internal.model.spi.QueueMetric;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -1,7 +1,7 @@
 package io.raftqueue.internal.node;
 
 import io.raftqueue.SendResult;
-import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.model.command.Result;
 import java.util.List;
 import java.util.stream.LongStream;
 

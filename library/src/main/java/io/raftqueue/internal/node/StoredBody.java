@@ -1,11 +1,11 @@
 package io.raftqueue.internal.node;
 
-import io.raftqueue.internal.backend.QueueBackend;
-import io.raftqueue.internal.command.MessageBody;
-import io.raftqueue.internal.command.StoredMessage;
-import io.raftqueue.internal.command.StoredState;
+import io.raftqueue.internal.base.text.ReservedHeaders;
+import io.raftqueue.internal.model.backend.QueueBackend;
+import io.raftqueue.internal.model.command.MessageBody;
+import io.raftqueue.internal.model.command.StoredMessage;
+import io.raftqueue.internal.model.command.StoredState;
 import io.raftqueue.internal.node.async.Calls;
-import io.raftqueue.internal.text.ReservedHeaders;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;

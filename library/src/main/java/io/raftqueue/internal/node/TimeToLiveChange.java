@@ -1,7 +1,7 @@
 package io.raftqueue.internal.node;
 
-import io.raftqueue.internal.command.ExtendExpiry;
-import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.model.command.ExtendExpiry;
+import io.raftqueue.internal.model.command.Result;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 

@@ -1,10 +1,10 @@
 package io.raftqueue.internal.node;
 
 import io.raftqueue.Tracing;
-import io.raftqueue.internal.backend.LimitedWarnings;
-import io.raftqueue.internal.command.MessageBody;
-import io.raftqueue.internal.text.Causes;
-import io.raftqueue.internal.time.Clock;
+import io.raftqueue.internal.base.text.Causes;
+import io.raftqueue.internal.base.time.Clock;
+import io.raftqueue.internal.model.backend.LimitedWarnings;
+import io.raftqueue.internal.model.command.MessageBody;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.BooleanSupplier;

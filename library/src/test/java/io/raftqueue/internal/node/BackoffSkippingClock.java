@@ -3,8 +3,8 @@ package io.raftqueue.internal.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftqueue.internal.time.ForwardingClock;
-import io.raftqueue.internal.time.ManualClock;
+import io.raftqueue.internal.base.time.ForwardingClock;
+import io.raftqueue.internal.base.time.ManualClock;
 import java.time.Duration;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;

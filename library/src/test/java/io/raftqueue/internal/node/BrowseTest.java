@@ -14,7 +14,7 @@ import io.raftqueue.Worker;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.EncodedPayload;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.internal.replica.LoggedLines;
+import io.raftqueue.internal.engine.replica.LoggedLines;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.raftqueue.internal.lifecycle.DaemonThreads;
-import io.raftqueue.internal.lifecycle.Supervisor;
-import io.raftqueue.internal.time.ManualClock;
+import io.raftqueue.internal.base.lifecycle.DaemonThreads;
+import io.raftqueue.internal.base.lifecycle.Supervisor;
+import io.raftqueue.internal.base.time.ManualClock;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;

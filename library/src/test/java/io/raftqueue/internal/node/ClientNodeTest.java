@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftqueue.MembershipException;
 import io.raftqueue.RaftNode;
-import io.raftqueue.internal.spi.InternalNode;
+import io.raftqueue.internal.model.spi.InternalNode;
 import java.io.OutputStream;
 import java.time.Duration;
 import java.util.List;

@@ -26,7 +26,7 @@ import io.raftqueue.TenantStatus;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.internal.spi.InternalNode;
+import io.raftqueue.internal.model.spi.InternalNode;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

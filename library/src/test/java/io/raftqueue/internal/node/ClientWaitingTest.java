@@ -9,7 +9,7 @@ import io.raftqueue.RaftQueueClient;
 import io.raftqueue.Worker;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
-import io.raftqueue.internal.remote.ClientRequest;
+import io.raftqueue.internal.model.protocol.ClientRequest;
 import io.raftqueue.simulation.StubServer;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -9,7 +9,7 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.Role;
 import io.raftqueue.Transport;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.internal.backend.QueueBackend;
+import io.raftqueue.internal.model.backend.QueueBackend;
 import io.raftqueue.simulation.FaultProxy;
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.SetupTimeoutException;

@@ -1,13 +1,13 @@
 package io.raftqueue.internal.node;
 
 import io.raftqueue.NodeOptions;
-import io.raftqueue.internal.backend.EarlyLeases;
-import io.raftqueue.internal.backend.Waiters;
-import io.raftqueue.internal.command.Command;
-import io.raftqueue.internal.command.Result;
-import io.raftqueue.internal.replica.call.ClientSession.Submission;
-import io.raftqueue.internal.replica.call.TrailingLeases;
-import io.raftqueue.internal.time.Clock;
+import io.raftqueue.internal.base.time.Clock;
+import io.raftqueue.internal.engine.replica.call.ClientSession.Submission;
+import io.raftqueue.internal.engine.replica.call.TrailingLeases;
+import io.raftqueue.internal.model.backend.EarlyLeases;
+import io.raftqueue.internal.model.backend.Waiters;
+import io.raftqueue.internal.model.command.Command;
+import io.raftqueue.internal.model.command.Result;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

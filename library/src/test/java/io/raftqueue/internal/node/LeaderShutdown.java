@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.RaftNode;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.internal.consensus.ConsensusOptions;
+import io.raftqueue.internal.engine.consensus.ConsensusOptions;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;

@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.internal.base.time.Clock;
 import io.raftqueue.internal.member.MemberNode;
-import io.raftqueue.internal.spi.VoterStatus;
-import io.raftqueue.internal.time.Clock;
+import io.raftqueue.internal.model.spi.VoterStatus;
 import io.raftqueue.jmx.NodeBeans;
 import java.lang.management.ManagementFactory;
 import java.net.URI;

@@ -17,7 +17,7 @@ import io.raftqueue.StaleDeliveryException;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.internal.command.CommandCodec;
+import io.raftqueue.internal.model.command.CommandCodec;
 import io.raftqueue.internal.node.SingleNodeFixture.AccessMode;
 import java.time.Duration;
 import java.time.Instant;

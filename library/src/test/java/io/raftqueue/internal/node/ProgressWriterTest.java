@@ -2,8 +2,8 @@ package io.raftqueue.internal.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftqueue.internal.command.MessageBody;
-import io.raftqueue.internal.time.ManualClock;
+import io.raftqueue.internal.base.time.ManualClock;
+import io.raftqueue.internal.model.command.MessageBody;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

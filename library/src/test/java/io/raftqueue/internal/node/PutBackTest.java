@@ -14,7 +14,7 @@ import io.raftqueue.SendOptions;
 import io.raftqueue.StorageFullException;
 import io.raftqueue.TakenMessages;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.internal.command.Command;
+import io.raftqueue.internal.model.command.Command;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

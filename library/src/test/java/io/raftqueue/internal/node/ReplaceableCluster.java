@@ -4,9 +4,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.internal.base.time.Clock;
 import io.raftqueue.internal.member.MemberNode;
-import io.raftqueue.internal.remote.ClientRequest;
-import io.raftqueue.internal.time.Clock;
+import io.raftqueue.internal.model.protocol.ClientRequest;
 import io.raftqueue.simulation.StubServer;
 import java.io.IOException;
 import java.util.List;

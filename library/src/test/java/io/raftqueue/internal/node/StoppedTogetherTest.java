@@ -8,7 +8,7 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.Role;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
-import io.raftqueue.internal.spi.InternalNode;
+import io.raftqueue.internal.model.spi.InternalNode;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.internal.time.ManualClock;
+import io.raftqueue.internal.base.time.ManualClock;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;

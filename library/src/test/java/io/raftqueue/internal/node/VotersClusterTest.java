@@ -17,14 +17,14 @@ import io.raftqueue.Tls;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.internal.heap.HeapBudget;
+import io.raftqueue.internal.base.heap.HeapBudget;
+import io.raftqueue.internal.base.time.ManualClock;
+import io.raftqueue.internal.engine.replica.LoggedLines;
+import io.raftqueue.internal.engine.replica.runtime.ReplicasFixture;
+import io.raftqueue.internal.engine.replica.runtime.Timing;
+import io.raftqueue.internal.engine.replica.runtime.TransportChoice;
+import io.raftqueue.internal.engine.replica.status.ClusterEventLog;
 import io.raftqueue.internal.member.MemberNode;
-import io.raftqueue.internal.replica.LoggedLines;
-import io.raftqueue.internal.replica.runtime.ReplicasFixture;
-import io.raftqueue.internal.replica.runtime.Timing;
-import io.raftqueue.internal.replica.runtime.TransportChoice;
-import io.raftqueue.internal.replica.status.ClusterEventLog;
-import io.raftqueue.internal.time.ManualClock;
 import io.raftqueue.simulation.FaultProxy;
 import io.raftqueue.simulation.TestAuthority;
 import java.io.ByteArrayInputStream;
@@ -253,7 +253,7 @@ class VotersClusterTest {
     void votersThatWaitedInVainForAStandbyStillKeepTheMajorityForADrain() throws Exception {
         var mayFinish = new CompletableFuture<Void>();
         try (ClusterFixture cluster = cluster(4);
-                var log = new LoggedLines("io.raftqueue.internal.replica.runtime.Stay")) {
+                var log = new LoggedLines("io.raftqueue.internal.engine.replica.runtime.Stay")) {
             cluster.bootstrap();
             for (int node = 2; node <= 4; node++) {
                 cluster.startAt(node, b -> b.join(cluster.raftAddress(1))).awaitReady(TIMEOUT);

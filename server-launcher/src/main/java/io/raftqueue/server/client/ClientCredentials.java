@@ -2,10 +2,10 @@ package io.raftqueue.server.client;
 
 import io.raftqueue.RaftQueueClientBuilder;
 import io.raftqueue.Tls;
-import io.raftqueue.internal.text.TextFile;
-import io.raftqueue.internal.tls.ClientTrust;
-import io.raftqueue.internal.tls.Pem;
-import io.raftqueue.internal.tls.TokenFile;
+import io.raftqueue.internal.base.text.TextFile;
+import io.raftqueue.internal.base.tls.ClientTrust;
+import io.raftqueue.internal.base.tls.Pem;
+import io.raftqueue.internal.base.tls.TokenFile;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.client.terminal.OptionValue;
 import io.raftqueue.server.secrets.Trust;

@@ -3,7 +3,7 @@ package io.raftqueue.server.client;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.raftqueue.internal.text.TextFile;
+import io.raftqueue.internal.base.text.TextFile;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

@@ -2,8 +2,8 @@ package io.raftqueue.server.client;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
-import io.raftqueue.internal.text.Name;
-import io.raftqueue.internal.text.TextFile;
+import io.raftqueue.internal.base.text.Name;
+import io.raftqueue.internal.base.text.TextFile;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.secrets.PrivateFile;
 import java.io.File;

@@ -1,6 +1,6 @@
 package io.raftqueue.server.client;
 
-import io.raftqueue.internal.httpclient.ServerAddress;
+import io.raftqueue.internal.client.http.ServerAddress;
 import io.raftqueue.server.client.terminal.CommandFailure;
 
 /** Turns an error response into a one-line message with the cause and the remedy. */

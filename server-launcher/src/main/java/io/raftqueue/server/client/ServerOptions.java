@@ -1,6 +1,6 @@
 package io.raftqueue.server.client;
 
-import io.raftqueue.internal.httpclient.ServerAddresses;
+import io.raftqueue.internal.client.http.ServerAddresses;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.client.terminal.OptionValue;
 import io.raftqueue.server.client.terminal.Output;

@@ -1,12 +1,12 @@
 package io.raftqueue.server.jmx;
 
-import io.raftqueue.internal.access.AccessList;
-import io.raftqueue.internal.access.Audit;
-import io.raftqueue.internal.access.Client;
-import io.raftqueue.internal.access.ClientRole;
-import io.raftqueue.internal.access.CurrentCaller;
-import io.raftqueue.internal.access.Operation;
-import io.raftqueue.internal.access.VisibleNames;
+import io.raftqueue.internal.base.access.AccessList;
+import io.raftqueue.internal.base.access.Audit;
+import io.raftqueue.internal.base.access.Client;
+import io.raftqueue.internal.base.access.ClientRole;
+import io.raftqueue.internal.base.access.CurrentCaller;
+import io.raftqueue.internal.base.access.Operation;
+import io.raftqueue.internal.base.access.VisibleNames;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;

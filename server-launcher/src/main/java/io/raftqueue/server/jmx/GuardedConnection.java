@@ -1,6 +1,6 @@
 package io.raftqueue.server.jmx;
 
-import io.raftqueue.internal.access.Client;
+import io.raftqueue.internal.base.access.Client;
 import java.io.IOException;
 import java.util.Map;
 import java.util.function.Supplier;

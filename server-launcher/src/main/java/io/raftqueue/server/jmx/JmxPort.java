@@ -1,10 +1,10 @@
 package io.raftqueue.server.jmx;
 
-import io.raftqueue.internal.access.AccessList;
-import io.raftqueue.internal.access.Audit;
-import io.raftqueue.internal.access.Client;
-import io.raftqueue.internal.access.ClientRole;
-import io.raftqueue.internal.access.CurrentAccess;
+import io.raftqueue.internal.base.access.AccessList;
+import io.raftqueue.internal.base.access.Audit;
+import io.raftqueue.internal.base.access.Client;
+import io.raftqueue.internal.base.access.ClientRole;
+import io.raftqueue.internal.base.access.CurrentAccess;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package io.raftqueue.server.secrets;
 
-import io.raftqueue.internal.platform.PortableFiles;
-import io.raftqueue.internal.tls.Pem;
+import io.raftqueue.internal.base.platform.PortableFiles;
+import io.raftqueue.internal.base.tls.Pem;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package io.raftqueue.server.secrets;
 
-import static io.raftqueue.internal.tls.Der.value;
+import static io.raftqueue.internal.base.tls.Der.value;
 
 import java.io.ByteArrayOutputStream;
 import java.math.BigInteger;

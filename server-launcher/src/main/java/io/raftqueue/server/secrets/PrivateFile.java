@@ -1,6 +1,6 @@
 package io.raftqueue.server.secrets;
 
-import io.raftqueue.internal.platform.PortableFiles;
+import io.raftqueue.internal.base.platform.PortableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package io.raftqueue.server.secrets;
 
-import io.raftqueue.internal.tls.Pem;
+import io.raftqueue.internal.base.tls.Pem;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;

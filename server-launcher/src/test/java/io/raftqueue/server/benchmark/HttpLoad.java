@@ -1,6 +1,6 @@
 package io.raftqueue.server.benchmark;
 
-import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.internal.base.text.HostPort;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.StandardSocketOptions;

@@ -8,7 +8,7 @@ import io.raftqueue.RedriveOptions;
 import io.raftqueue.RedriveStatus;
 import io.raftqueue.benchmark.InterleavedComparison;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.internal.base.text.HostPort;
 import io.raftqueue.server.FailedOrders;
 import java.nio.file.Path;
 import java.time.Duration;

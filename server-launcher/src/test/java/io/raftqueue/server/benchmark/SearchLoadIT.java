@@ -7,7 +7,7 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.benchmark.InterleavedComparison;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.internal.base.text.HostPort;
 import io.raftqueue.server.NodeProcess;
 import io.raftqueue.server.client.NodeClient;
 import java.io.IOException;

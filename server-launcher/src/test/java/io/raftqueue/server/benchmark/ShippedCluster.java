@@ -1,6 +1,6 @@
 package io.raftqueue.server.benchmark;
 
-import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.internal.base.text.HostPort;
 import io.raftqueue.server.Launch;
 import io.raftqueue.server.Processes;
 import io.raftqueue.server.ThreeNodeCluster;

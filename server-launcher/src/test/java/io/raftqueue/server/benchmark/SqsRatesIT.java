@@ -3,7 +3,7 @@ package io.raftqueue.server.benchmark;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.benchmark.InterleavedComparison;
-import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.internal.base.text.HostPort;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -8,7 +8,7 @@ import io.raftqueue.RaftQueueClient;
 import io.raftqueue.benchmark.InterleavedComparison;
 import io.raftqueue.benchmark.Load;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.internal.base.text.HostPort;
 import io.raftqueue.server.NodeProcess;
 import io.raftqueue.server.client.NodeClient;
 import io.raftqueue.simulation.FreePorts;

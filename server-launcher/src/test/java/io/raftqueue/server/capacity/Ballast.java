@@ -3,7 +3,7 @@ package io.raftqueue.server.capacity;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.raftqueue.internal.command.QueueMetadata;
+import io.raftqueue.internal.model.command.QueueMetadata;
 import java.io.IOException;
 import java.util.Map;
 import java.util.stream.Collectors;

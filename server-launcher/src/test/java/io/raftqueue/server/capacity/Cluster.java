@@ -4,7 +4,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.Tls;
-import io.raftqueue.internal.log.disk.SmallDisk;
+import io.raftqueue.internal.engine.log.disk.SmallDisk;
 import io.raftqueue.server.NodeProcess;
 import io.raftqueue.server.capacity.probe.Probe;
 import io.raftqueue.server.secrets.Trust;

@@ -1,6 +1,6 @@
 package io.raftqueue.server.capacity;
 
-import io.raftqueue.internal.remote.ClientRequest;
+import io.raftqueue.internal.model.protocol.ClientRequest;
 import java.util.Arrays;
 import java.util.stream.IntStream;
 

@@ -1,6 +1,6 @@
 package io.raftqueue.server.capacity;
 
-import io.raftqueue.internal.heap.MemoryLimits;
+import io.raftqueue.internal.base.heap.MemoryLimits;
 import io.raftqueue.server.capacity.probe.Probe;
 import java.util.Comparator;
 import java.util.Map;

@@ -1,6 +1,6 @@
 package io.raftqueue.server.capacity;
 
-import io.raftqueue.internal.lifecycle.DaemonThreads;
+import io.raftqueue.internal.base.lifecycle.DaemonThreads;
 import java.util.Collection;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;

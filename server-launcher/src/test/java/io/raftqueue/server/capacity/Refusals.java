@@ -5,7 +5,7 @@ import io.raftqueue.ErrorCode;
 import io.raftqueue.OverloadedException;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.StorageFullException;
-import io.raftqueue.internal.text.Causes;
+import io.raftqueue.internal.base.text.Causes;
 import io.raftqueue.server.capacity.Violations.Invariant;
 import java.util.Map;
 import java.util.Set;

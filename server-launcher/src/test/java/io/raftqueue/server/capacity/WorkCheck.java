@@ -4,7 +4,7 @@ import io.raftqueue.QueueStats;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.internal.spi.InternalNode;
+import io.raftqueue.internal.model.spi.InternalNode;
 import io.raftqueue.server.capacity.Violations.Invariant;
 import io.raftqueue.server.capacity.probe.Probe;
 import java.util.LinkedHashMap;

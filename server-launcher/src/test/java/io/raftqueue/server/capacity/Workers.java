@@ -4,7 +4,7 @@ import io.raftqueue.Delivery;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.internal.spi.InternalNode;
+import io.raftqueue.internal.model.spi.InternalNode;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.raftqueue.server.chaos;
 
-import io.raftqueue.internal.access.AccessFile;
+import io.raftqueue.internal.base.access.AccessFile;
 import io.raftqueue.server.faults.NetworkLab;
 import io.raftqueue.server.secrets.Trust;
 import io.raftqueue.simulation.TestAuthority;

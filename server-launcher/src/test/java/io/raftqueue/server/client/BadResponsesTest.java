@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftqueue.RaftNode;
 import io.raftqueue.http.HttpAdapter;
-import io.raftqueue.internal.httpclient.ServerAddress;
-import io.raftqueue.internal.httpclient.ServerAddresses;
-import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.internal.base.text.HostPort;
+import io.raftqueue.internal.client.http.ServerAddress;
+import io.raftqueue.internal.client.http.ServerAddresses;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.simulation.StubServer;
 import java.io.IOException;

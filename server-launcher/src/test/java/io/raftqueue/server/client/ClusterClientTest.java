@@ -3,8 +3,8 @@ package io.raftqueue.server.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.raftqueue.internal.httpclient.ServerAddress;
-import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.internal.base.text.HostPort;
+import io.raftqueue.internal.client.http.ServerAddress;
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.StubServer;
 import java.io.InputStream;

@@ -12,7 +12,7 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
-import io.raftqueue.internal.settings.QueueSetting;
+import io.raftqueue.internal.model.settings.QueueSetting;
 import io.raftqueue.jmx.QueueMXBean;
 import io.raftqueue.simulation.SampleSettings;
 import java.io.IOException;

@@ -7,9 +7,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.Message;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.internal.command.Command;
-import io.raftqueue.internal.command.DeliveryCommand;
-import io.raftqueue.internal.command.SendingCommand;
+import io.raftqueue.internal.model.command.Command;
+import io.raftqueue.internal.model.command.DeliveryCommand;
+import io.raftqueue.internal.model.command.SendingCommand;
 import io.raftqueue.server.Main;
 import io.raftqueue.server.client.messages.QueueClient;
 import io.raftqueue.server.client.terminal.CommandFailure;

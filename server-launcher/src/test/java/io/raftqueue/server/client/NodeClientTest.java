@@ -3,7 +3,7 @@ package io.raftqueue.server.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.internal.base.text.HostPort;
 import io.raftqueue.simulation.StubServer;
 import java.io.IOException;
 import java.time.Duration;

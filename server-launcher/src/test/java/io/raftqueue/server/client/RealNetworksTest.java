@@ -8,7 +8,7 @@ import io.raftqueue.MessageState;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.SendOptions;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.model.command.DeliveryCommand;
 import io.raftqueue.simulation.StubServer;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.Delivery;
 import io.raftqueue.Settlement;
-import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.model.command.DeliveryCommand;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -2,7 +2,7 @@ package io.raftqueue.server.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.model.command.DeliveryCommand;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 

@@ -1,14 +1,14 @@
 package io.raftqueue.internal.http.auth;
 
 import io.raftqueue.RaftNode;
-import io.raftqueue.internal.access.AccessList;
-import io.raftqueue.internal.access.Audit;
-import io.raftqueue.internal.access.Client;
-import io.raftqueue.internal.access.ClientRole;
-import io.raftqueue.internal.access.CurrentAccess;
+import io.raftqueue.internal.base.access.AccessList;
+import io.raftqueue.internal.base.access.Audit;
+import io.raftqueue.internal.base.access.Client;
+import io.raftqueue.internal.base.access.ClientRole;
+import io.raftqueue.internal.base.access.CurrentAccess;
+import io.raftqueue.internal.base.tls.NodeTls;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Response;
-import io.raftqueue.internal.tls.NodeTls;
 import io.undertow.server.HttpServerExchange;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;

@@ -2,7 +2,7 @@ package io.raftqueue.internal.http.auth;
 
 import io.raftqueue.MemberStatus;
 import io.raftqueue.NodeStatus;
-import io.raftqueue.internal.access.Audit;
+import io.raftqueue.internal.base.access.Audit;
 import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

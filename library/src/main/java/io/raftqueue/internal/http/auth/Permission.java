@@ -1,7 +1,7 @@
 package io.raftqueue.internal.http.auth;
 
-import io.raftqueue.internal.access.ClientRole;
-import io.raftqueue.internal.access.Operation;
+import io.raftqueue.internal.base.access.ClientRole;
+import io.raftqueue.internal.base.access.Operation;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -2,12 +2,12 @@ package io.raftqueue.internal.http.auth;
 
 import io.raftqueue.ErrorCause;
 import io.raftqueue.ErrorCode;
-import io.raftqueue.internal.access.Client;
-import io.raftqueue.internal.access.ClientRole;
-import io.raftqueue.internal.access.VisibleNames;
+import io.raftqueue.internal.base.access.Client;
+import io.raftqueue.internal.base.access.ClientRole;
+import io.raftqueue.internal.base.access.VisibleNames;
+import io.raftqueue.internal.base.text.Name;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Uri;
-import io.raftqueue.internal.text.Name;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 

@@ -1,6 +1,6 @@
 package io.raftqueue.internal.http.auth;
 
-import io.raftqueue.internal.access.Client;
+import io.raftqueue.internal.base.access.Client;
 import io.raftqueue.internal.http.Problem;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;

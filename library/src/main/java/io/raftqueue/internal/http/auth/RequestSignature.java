@@ -1,7 +1,7 @@
 package io.raftqueue.internal.http.auth;
 
-import io.raftqueue.internal.access.AccessList;
-import io.raftqueue.internal.access.Client;
+import io.raftqueue.internal.base.access.AccessList;
+import io.raftqueue.internal.base.access.Client;
 import io.raftqueue.internal.http.Problem;
 import org.jspecify.annotations.Nullable;
 

@@ -3,8 +3,8 @@ package io.raftqueue.internal.http.json;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.raftqueue.MemberStatus;
 import io.raftqueue.NodeStatus;
-import io.raftqueue.internal.spi.VoterFigures;
-import io.raftqueue.internal.spi.VoterStatus;
+import io.raftqueue.internal.model.spi.VoterFigures;
+import io.raftqueue.internal.model.spi.VoterStatus;
 import java.io.IOException;
 import java.time.Duration;
 

@@ -2,13 +2,13 @@ package io.raftqueue.internal.http.json;
 
 import com.fasterxml.jackson.core.JsonParser;
 import io.raftqueue.codec.EncodedMessage;
+import io.raftqueue.internal.base.text.ContentTypes;
+import io.raftqueue.internal.base.text.MessageSizes;
+import io.raftqueue.internal.base.text.ReservedHeaders;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.ResponseBuffer;
 import io.raftqueue.internal.http.Uri;
-import io.raftqueue.internal.text.ContentTypes;
-import io.raftqueue.internal.text.MessageSizes;
-import io.raftqueue.internal.text.ReservedHeaders;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

@@ -1,9 +1,9 @@
 package io.raftqueue.internal.http.json;
 
+import io.raftqueue.internal.base.text.ReservedHeaders;
+import io.raftqueue.internal.base.text.TimeLimits;
+import io.raftqueue.internal.base.text.TimeText;
 import io.raftqueue.internal.http.Uri;
-import io.raftqueue.internal.text.ReservedHeaders;
-import io.raftqueue.internal.text.TimeLimits;
-import io.raftqueue.internal.text.TimeText;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;

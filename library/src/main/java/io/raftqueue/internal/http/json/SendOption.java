@@ -1,8 +1,8 @@
 package io.raftqueue.internal.http.json;
 
 import io.raftqueue.SendOptions;
+import io.raftqueue.internal.base.text.ReservedHeaders;
 import io.raftqueue.internal.http.Uri;
-import io.raftqueue.internal.text.ReservedHeaders;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

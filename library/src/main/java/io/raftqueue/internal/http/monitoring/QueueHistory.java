@@ -1,7 +1,7 @@
 package io.raftqueue.internal.http.monitoring;
 
-import io.raftqueue.internal.wire.WireReader;
-import io.raftqueue.internal.wire.WireWriter;
+import io.raftqueue.internal.base.wire.WireReader;
+import io.raftqueue.internal.base.wire.WireWriter;
 import java.util.ArrayList;
 import java.util.List;
 

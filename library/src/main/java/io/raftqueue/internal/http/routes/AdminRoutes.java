@@ -1,7 +1,7 @@
 package io.raftqueue.internal.http.routes;
 
-import static io.raftqueue.internal.access.ClientRole.ADMIN;
-import static io.raftqueue.internal.access.ClientRole.BROWSE;
+import static io.raftqueue.internal.base.access.ClientRole.ADMIN;
+import static io.raftqueue.internal.base.access.ClientRole.BROWSE;
 
 import io.raftqueue.ErrorCode;
 import io.raftqueue.MemberStatus;
@@ -17,7 +17,7 @@ import io.raftqueue.internal.http.monitoring.PrometheusExporter;
 import io.raftqueue.internal.http.server.Call;
 import io.raftqueue.internal.http.server.InFlightRequests;
 import io.raftqueue.internal.http.server.Route;
-import io.raftqueue.internal.spi.InternalNode;
+import io.raftqueue.internal.model.spi.InternalNode;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 

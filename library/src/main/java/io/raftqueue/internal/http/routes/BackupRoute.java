@@ -1,11 +1,11 @@
 package io.raftqueue.internal.http.routes;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftqueue.internal.base.lifecycle.DaemonThreads;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.server.Call;
-import io.raftqueue.internal.lifecycle.DaemonThreads;
-import io.raftqueue.internal.spi.InternalNode;
+import io.raftqueue.internal.model.spi.InternalNode;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;

@@ -1,17 +1,17 @@
 package io.raftqueue.internal.http.routes;
 
-import io.raftqueue.internal.access.ClientRole;
-import io.raftqueue.internal.command.OutcomeLookup;
+import io.raftqueue.internal.base.access.ClientRole;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.auth.AccessControl;
 import io.raftqueue.internal.http.auth.Permission;
 import io.raftqueue.internal.http.server.Call;
-import io.raftqueue.internal.remote.ClientPermissions;
-import io.raftqueue.internal.remote.ClientRequest;
-import io.raftqueue.internal.remote.Protocol;
-import io.raftqueue.internal.spi.ClientEndpoint;
-import io.raftqueue.internal.spi.InternalNode;
+import io.raftqueue.internal.model.command.OutcomeLookup;
+import io.raftqueue.internal.model.protocol.ClientPermissions;
+import io.raftqueue.internal.model.protocol.ClientRequest;
+import io.raftqueue.internal.model.protocol.Protocol;
+import io.raftqueue.internal.model.spi.ClientEndpoint;
+import io.raftqueue.internal.model.spi.InternalNode;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CancellationException;

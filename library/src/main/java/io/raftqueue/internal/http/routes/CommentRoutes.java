@@ -1,9 +1,9 @@
 package io.raftqueue.internal.http.routes;
 
-import static io.raftqueue.internal.access.ClientRole.ADMIN;
-import static io.raftqueue.internal.access.ClientRole.BROWSE;
-import static io.raftqueue.internal.access.ClientRole.RECEIVE;
-import static io.raftqueue.internal.access.ClientRole.SEND;
+import static io.raftqueue.internal.base.access.ClientRole.ADMIN;
+import static io.raftqueue.internal.base.access.ClientRole.BROWSE;
+import static io.raftqueue.internal.base.access.ClientRole.RECEIVE;
+import static io.raftqueue.internal.base.access.ClientRole.SEND;
 
 import io.raftqueue.JoinOutcome;
 import io.raftqueue.NodeStatus;
@@ -12,6 +12,8 @@ import io.raftqueue.SendOptions;
 import io.raftqueue.TakenMessages;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.base.text.HostPort;
+import io.raftqueue.internal.base.text.Name;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.ResponseBuffer;
@@ -26,9 +28,7 @@ import io.raftqueue.internal.http.json.PayloadMode;
 import io.raftqueue.internal.http.server.Call;
 import io.raftqueue.internal.http.server.ResponseMemory;
 import io.raftqueue.internal.http.server.Route;
-import io.raftqueue.internal.spi.InternalNode;
-import io.raftqueue.internal.text.HostPort;
-import io.raftqueue.internal.text.Name;
+import io.raftqueue.internal.model.spi.InternalNode;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;

@@ -1,11 +1,11 @@
 package io.raftqueue.internal.http.routes;
 
 import io.raftqueue.QueueStats;
-import io.raftqueue.internal.access.Operation;
-import io.raftqueue.internal.deadletter.MovedDeadLetters;
+import io.raftqueue.internal.base.access.Operation;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.server.Call;
-import io.raftqueue.internal.spi.InternalNode;
+import io.raftqueue.internal.model.deadletter.MovedDeadLetters;
+import io.raftqueue.internal.model.spi.InternalNode;
 import org.jspecify.annotations.Nullable;
 
 /** {@link MovedDeadLetters} have the ids of another queue, so a request is about them only if it has {@code ?moved=true}. */

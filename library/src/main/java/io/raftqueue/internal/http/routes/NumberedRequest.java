@@ -3,7 +3,7 @@ package io.raftqueue.internal.http.routes;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.server.Call;
-import io.raftqueue.internal.spi.InternalNode;
+import io.raftqueue.internal.model.spi.InternalNode;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;

@@ -3,7 +3,7 @@ package io.raftqueue.internal.http.routes;
 import io.raftqueue.internal.http.json.Json;
 import io.raftqueue.internal.http.json.JsonText;
 import io.raftqueue.internal.http.json.SettingsJson;
-import io.raftqueue.internal.settings.QueueSetting;
+import io.raftqueue.internal.model.settings.QueueSetting;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;

@@ -1,10 +1,10 @@
 package io.raftqueue.internal.http.routes;
 
 import io.raftqueue.QueueStats;
+import io.raftqueue.internal.base.lifecycle.DaemonThreads;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.server.Call;
-import io.raftqueue.internal.lifecycle.DaemonThreads;
-import io.raftqueue.internal.spi.InternalNode;
+import io.raftqueue.internal.model.spi.InternalNode;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Iterator;

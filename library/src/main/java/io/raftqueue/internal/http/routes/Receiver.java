@@ -12,7 +12,7 @@ import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.json.MessageJson;
 import io.raftqueue.internal.http.server.Call;
 import io.raftqueue.internal.http.server.ResponseMemory;
-import io.raftqueue.internal.spi.InternalNode;
+import io.raftqueue.internal.model.spi.InternalNode;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

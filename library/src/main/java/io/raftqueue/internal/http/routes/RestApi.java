@@ -1,11 +1,11 @@
 package io.raftqueue.internal.http.routes;
 
-import io.raftqueue.internal.health.HealthMonitor;
 import io.raftqueue.internal.http.monitoring.Overview;
 import io.raftqueue.internal.http.monitoring.StatsHistory;
 import io.raftqueue.internal.http.server.Protocol;
-import io.raftqueue.internal.spi.ClientEndpoint;
-import io.raftqueue.internal.spi.InternalNode;
+import io.raftqueue.internal.model.health.HealthMonitor;
+import io.raftqueue.internal.model.spi.ClientEndpoint;
+import io.raftqueue.internal.model.spi.InternalNode;
 
 /** The REST API of a node, with the endpoint of the Java client and the web UI. */
 public record RestApi(InternalNode node) implements Protocol {

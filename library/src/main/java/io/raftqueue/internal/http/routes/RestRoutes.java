@@ -5,8 +5,8 @@ import io.raftqueue.internal.http.json.ProblemJson;
 import io.raftqueue.internal.http.server.Call;
 import io.raftqueue.internal.http.server.Route;
 import io.raftqueue.internal.http.server.Routes;
-import io.raftqueue.internal.settings.Effects;
-import io.raftqueue.internal.spi.InternalNode;
+import io.raftqueue.internal.model.settings.Effects;
+import io.raftqueue.internal.model.spi.InternalNode;
 import java.util.Set;
 import java.util.regex.Pattern;
 

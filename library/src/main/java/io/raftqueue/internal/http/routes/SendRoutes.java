@@ -1,6 +1,6 @@
 package io.raftqueue.internal.http.routes;
 
-import static io.raftqueue.internal.access.ClientRole.SEND;
+import static io.raftqueue.internal.base.access.ClientRole.SEND;
 
 import io.raftqueue.Cancellation;
 import io.raftqueue.KeyReusedException;
@@ -9,8 +9,8 @@ import io.raftqueue.SendOptions;
 import io.raftqueue.SendResult;
 import io.raftqueue.Sends;
 import io.raftqueue.codec.EncodedMessage;
-import io.raftqueue.internal.access.Operation;
-import io.raftqueue.internal.command.Feature;
+import io.raftqueue.internal.base.access.Operation;
+import io.raftqueue.internal.base.text.Causes;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.RequestTrace;
 import io.raftqueue.internal.http.Response;
@@ -18,9 +18,9 @@ import io.raftqueue.internal.http.Uri;
 import io.raftqueue.internal.http.auth.Permission;
 import io.raftqueue.internal.http.json.SendResultJson;
 import io.raftqueue.internal.http.server.Call;
-import io.raftqueue.internal.spi.InternalNode;
-import io.raftqueue.internal.spi.SizeLimit;
-import io.raftqueue.internal.text.Causes;
+import io.raftqueue.internal.model.command.Feature;
+import io.raftqueue.internal.model.spi.InternalNode;
+import io.raftqueue.internal.model.spi.SizeLimit;
 import java.time.Duration;
 import java.util.EnumMap;
 import java.util.List;

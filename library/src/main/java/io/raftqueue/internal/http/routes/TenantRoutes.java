@@ -2,13 +2,13 @@ package io.raftqueue.internal.http.routes;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.raftqueue.TenantStatus;
-import io.raftqueue.internal.access.Operation;
-import io.raftqueue.internal.command.TenantStats;
+import io.raftqueue.internal.base.access.Operation;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.auth.Permission;
 import io.raftqueue.internal.http.json.JsonText;
 import io.raftqueue.internal.http.server.Call;
-import io.raftqueue.internal.spi.InternalNode;
+import io.raftqueue.internal.model.command.TenantStats;
+import io.raftqueue.internal.model.spi.InternalNode;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

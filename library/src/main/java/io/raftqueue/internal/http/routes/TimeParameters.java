@@ -1,7 +1,7 @@
 package io.raftqueue.internal.http.routes;
 
+import io.raftqueue.internal.base.text.TimeLimits;
 import io.raftqueue.internal.http.server.Call;
-import io.raftqueue.internal.text.TimeLimits;
 import java.time.Duration;
 import java.util.List;
 import java.util.TreeSet;

@@ -1,6 +1,6 @@
 package io.raftqueue.internal.http.routes;
 
-import static io.raftqueue.internal.access.ClientRole.BROWSE;
+import static io.raftqueue.internal.base.access.ClientRole.BROWSE;
 
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Response;

@@ -1,7 +1,7 @@
 package io.raftqueue.internal.http.server;
 
-import io.raftqueue.internal.heap.HeapShare;
-import io.raftqueue.internal.heap.ShareFactor;
+import io.raftqueue.internal.base.heap.HeapShare;
+import io.raftqueue.internal.base.heap.ShareFactor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 

@@ -1,7 +1,7 @@
 package io.raftqueue.internal.http.server;
 
-import io.raftqueue.internal.heap.HeapBudget;
-import io.raftqueue.internal.heap.LargeBatches;
+import io.raftqueue.internal.base.heap.HeapBudget;
+import io.raftqueue.internal.base.heap.LargeBatches;
 import io.raftqueue.internal.http.ErrorFormat;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Response;

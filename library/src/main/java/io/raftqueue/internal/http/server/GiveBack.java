@@ -3,7 +3,7 @@ package io.raftqueue.internal.http.server;
 import io.raftqueue.ClosedException;
 import io.raftqueue.NodeFailedException;
 import io.raftqueue.RaftQueueException;
-import io.raftqueue.internal.text.Causes;
+import io.raftqueue.internal.base.text.Causes;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 

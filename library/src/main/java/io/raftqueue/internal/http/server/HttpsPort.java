@@ -1,7 +1,7 @@
 package io.raftqueue.internal.http.server;
 
-import io.raftqueue.internal.lifecycle.DaemonThreads;
-import io.raftqueue.internal.tls.NodeTls;
+import io.raftqueue.internal.base.lifecycle.DaemonThreads;
+import io.raftqueue.internal.base.tls.NodeTls;
 import io.undertow.connector.ByteBufferPool;
 import io.undertow.connector.PooledByteBuffer;
 import io.undertow.protocols.ssl.UndertowXnioSsl;

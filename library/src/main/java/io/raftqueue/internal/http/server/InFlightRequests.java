@@ -1,7 +1,7 @@
 package io.raftqueue.internal.http.server;
 
-import io.raftqueue.internal.heap.ConnectionUsage;
-import io.raftqueue.internal.heap.HeapShare;
+import io.raftqueue.internal.base.heap.ConnectionUsage;
+import io.raftqueue.internal.base.heap.HeapShare;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;

@@ -1,7 +1,7 @@
 package io.raftqueue.internal.http.server;
 
-import io.raftqueue.internal.heap.HeapBudget;
-import io.raftqueue.internal.heap.MemoryLimits;
+import io.raftqueue.internal.base.heap.HeapBudget;
+import io.raftqueue.internal.base.heap.MemoryLimits;
 import java.time.Duration;
 
 /**

@@ -2,8 +2,8 @@ package io.raftqueue.internal.http.server;
 
 import io.raftqueue.ErrorCause;
 import io.raftqueue.ErrorCode;
+import io.raftqueue.internal.base.text.ReleasedPhrase;
 import io.raftqueue.internal.http.Problem;
-import io.raftqueue.internal.text.ReleasedPhrase;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashMap;

@@ -1,11 +1,11 @@
 package io.raftqueue.internal.http.server;
 
 import io.raftqueue.RaftNode;
+import io.raftqueue.internal.base.lifecycle.DaemonThreads;
+import io.raftqueue.internal.base.text.HostPort;
+import io.raftqueue.internal.base.tls.NodeTls;
 import io.raftqueue.internal.http.auth.AccessControl;
 import io.raftqueue.internal.http.auth.CsrfFilter;
-import io.raftqueue.internal.lifecycle.DaemonThreads;
-import io.raftqueue.internal.text.HostPort;
-import io.raftqueue.internal.tls.NodeTls;
 import io.undertow.UndertowOptions;
 import io.undertow.connector.ByteBufferPool;
 import io.undertow.server.DefaultByteBufferPool;

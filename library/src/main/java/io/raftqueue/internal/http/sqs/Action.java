@@ -1,6 +1,6 @@
 package io.raftqueue.internal.http.sqs;
 
-import io.raftqueue.internal.access.Operation;
+import io.raftqueue.internal.base.access.Operation;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.Collectors;

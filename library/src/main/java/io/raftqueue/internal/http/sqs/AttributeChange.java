@@ -1,9 +1,9 @@
 package io.raftqueue.internal.http.sqs;
 
-import io.raftqueue.internal.command.ReplicatedQueueStats;
-import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.http.Uri;
-import io.raftqueue.internal.spi.RawQueues.Change;
+import io.raftqueue.internal.model.command.ReplicatedQueueStats;
+import io.raftqueue.internal.model.command.Setting;
+import io.raftqueue.internal.model.spi.RawQueues.Change;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -1,6 +1,6 @@
 package io.raftqueue.internal.http.sqs;
 
-import io.raftqueue.internal.text.ReservedHeaders;
+import io.raftqueue.internal.base.text.ReservedHeaders;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;

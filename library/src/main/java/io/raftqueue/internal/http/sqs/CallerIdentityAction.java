@@ -1,6 +1,6 @@
 package io.raftqueue.internal.http.sqs;
 
-import io.raftqueue.internal.access.Client;
+import io.raftqueue.internal.base.access.Client;
 import io.raftqueue.internal.http.Response;
 import java.util.concurrent.CompletableFuture;
 

@@ -1,7 +1,7 @@
 package io.raftqueue.internal.http.sqs;
 
-import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.http.server.Call;
+import io.raftqueue.internal.model.command.ReplicatedQueueStats;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;

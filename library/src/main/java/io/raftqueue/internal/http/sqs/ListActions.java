@@ -1,8 +1,8 @@
 package io.raftqueue.internal.http.sqs;
 
-import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.base.text.Name;
 import io.raftqueue.internal.http.Response;
-import io.raftqueue.internal.text.Name;
+import io.raftqueue.internal.model.command.ReplicatedQueueStats;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;

@@ -1,12 +1,12 @@
 package io.raftqueue.internal.http.sqs;
 
-import io.raftqueue.internal.command.MessageBody;
-import io.raftqueue.internal.command.Origin;
-import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.base.text.ReservedHeaders;
 import io.raftqueue.internal.http.RequestTrace;
 import io.raftqueue.internal.http.json.Json;
-import io.raftqueue.internal.spi.RawQueues.Received;
-import io.raftqueue.internal.text.ReservedHeaders;
+import io.raftqueue.internal.model.command.MessageBody;
+import io.raftqueue.internal.model.command.Origin;
+import io.raftqueue.internal.model.command.ReplicatedQueueStats;
+import io.raftqueue.internal.model.spi.RawQueues.Received;
 import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;

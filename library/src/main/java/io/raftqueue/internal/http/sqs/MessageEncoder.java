@@ -1,16 +1,16 @@
 package io.raftqueue.internal.http.sqs;
 
-import io.raftqueue.internal.command.MessageBody;
-import io.raftqueue.internal.command.ReplicatedQueueStats;
-import io.raftqueue.internal.command.Scheduling;
-import io.raftqueue.internal.command.SendingCommand.OutgoingMessage;
-import io.raftqueue.internal.command.Setting;
+import io.raftqueue.internal.base.text.ReservedHeaders;
+import io.raftqueue.internal.base.text.TenantName;
 import io.raftqueue.internal.http.RequestTrace;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.json.Json;
-import io.raftqueue.internal.spi.SizeLimit;
-import io.raftqueue.internal.text.ReservedHeaders;
-import io.raftqueue.internal.text.TenantName;
+import io.raftqueue.internal.model.command.MessageBody;
+import io.raftqueue.internal.model.command.ReplicatedQueueStats;
+import io.raftqueue.internal.model.command.Scheduling;
+import io.raftqueue.internal.model.command.SendingCommand.OutgoingMessage;
+import io.raftqueue.internal.model.command.Setting;
+import io.raftqueue.internal.model.spi.SizeLimit;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;

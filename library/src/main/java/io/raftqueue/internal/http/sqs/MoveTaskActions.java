@@ -1,14 +1,14 @@
 package io.raftqueue.internal.http.sqs;
 
-import io.raftqueue.internal.access.Operation;
-import io.raftqueue.internal.command.RedriveProgress;
-import io.raftqueue.internal.command.ReplicatedQueueStats;
-import io.raftqueue.internal.command.Result;
-import io.raftqueue.internal.command.StartRedrive;
-import io.raftqueue.internal.command.TopicRefusals;
+import io.raftqueue.internal.base.access.Operation;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.json.Json;
 import io.raftqueue.internal.http.json.JsonText;
+import io.raftqueue.internal.model.command.RedriveProgress;
+import io.raftqueue.internal.model.command.ReplicatedQueueStats;
+import io.raftqueue.internal.model.command.Result;
+import io.raftqueue.internal.model.command.StartRedrive;
+import io.raftqueue.internal.model.command.TopicRefusals;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;

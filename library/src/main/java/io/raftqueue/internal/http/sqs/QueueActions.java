@@ -1,11 +1,11 @@
 package io.raftqueue.internal.http.sqs;
 
-import io.raftqueue.internal.access.Operation;
-import io.raftqueue.internal.command.Feature;
-import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.base.access.Operation;
+import io.raftqueue.internal.base.text.Causes;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.Uri;
-import io.raftqueue.internal.text.Causes;
+import io.raftqueue.internal.model.command.Feature;
+import io.raftqueue.internal.model.command.ReplicatedQueueStats;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

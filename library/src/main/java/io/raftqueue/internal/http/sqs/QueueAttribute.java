@@ -1,7 +1,7 @@
 package io.raftqueue.internal.http.sqs;
 
-import io.raftqueue.internal.command.ReplicatedQueueStats;
-import io.raftqueue.internal.command.Setting;
+import io.raftqueue.internal.model.command.ReplicatedQueueStats;
+import io.raftqueue.internal.model.command.Setting;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,10 +1,10 @@
 package io.raftqueue.internal.http.sqs;
 
-import io.raftqueue.internal.command.ReplicatedQueueStats;
-import io.raftqueue.internal.command.Setting;
 import io.raftqueue.internal.http.Response;
-import io.raftqueue.internal.spi.RawQueues.Accept;
-import io.raftqueue.internal.spi.RawQueues.Settled;
+import io.raftqueue.internal.model.command.ReplicatedQueueStats;
+import io.raftqueue.internal.model.command.Setting;
+import io.raftqueue.internal.model.spi.RawQueues.Accept;
+import io.raftqueue.internal.model.spi.RawQueues.Settled;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

@@ -1,11 +1,11 @@
 package io.raftqueue.internal.http.sqs;
 
-import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.server.Call;
 import io.raftqueue.internal.http.server.GiveBack;
-import io.raftqueue.internal.spi.RawQueues.Received;
+import io.raftqueue.internal.model.command.ReplicatedQueueStats;
+import io.raftqueue.internal.model.spi.RawQueues.Received;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashSet;

@@ -1,10 +1,10 @@
 package io.raftqueue.internal.http.sqs;
 
 import com.fasterxml.jackson.core.JsonToken;
-import io.raftqueue.internal.command.QueueMetadata;
-import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.http.json.Json;
 import io.raftqueue.internal.http.json.JsonText;
+import io.raftqueue.internal.model.command.QueueMetadata;
+import io.raftqueue.internal.model.command.ReplicatedQueueStats;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

@@ -1,10 +1,10 @@
 package io.raftqueue.internal.http.sqs;
 
-import io.raftqueue.internal.command.ReplicatedQueueStats;
-import io.raftqueue.internal.command.Setting;
+import io.raftqueue.internal.base.text.Name;
 import io.raftqueue.internal.http.json.Json;
 import io.raftqueue.internal.http.json.JsonText;
-import io.raftqueue.internal.text.Name;
+import io.raftqueue.internal.model.command.ReplicatedQueueStats;
+import io.raftqueue.internal.model.command.Setting;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;

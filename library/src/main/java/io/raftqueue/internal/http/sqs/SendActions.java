@@ -1,14 +1,14 @@
 package io.raftqueue.internal.http.sqs;
 
-import io.raftqueue.internal.access.VisibleNames;
-import io.raftqueue.internal.command.Feature;
-import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.base.access.VisibleNames;
+import io.raftqueue.internal.base.text.Causes;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.RequestTrace;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.server.Call;
 import io.raftqueue.internal.http.sqs.MessageEncoder.Encoded;
-import io.raftqueue.internal.text.Causes;
+import io.raftqueue.internal.model.command.Feature;
+import io.raftqueue.internal.model.command.ReplicatedQueueStats;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;

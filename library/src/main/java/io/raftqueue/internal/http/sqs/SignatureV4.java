@@ -1,8 +1,8 @@
 package io.raftqueue.internal.http.sqs;
 
-import io.raftqueue.internal.access.AccessKey;
-import io.raftqueue.internal.access.AccessList;
-import io.raftqueue.internal.access.Client;
+import io.raftqueue.internal.base.access.AccessKey;
+import io.raftqueue.internal.base.access.AccessList;
+import io.raftqueue.internal.base.access.Client;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.auth.RequestHead;
 import io.raftqueue.internal.http.auth.RequestSignature;

@@ -1,6 +1,6 @@
 package io.raftqueue.internal.http.sqs;
 
-import io.raftqueue.internal.command.Feature;
+import io.raftqueue.internal.base.text.Causes;
 import io.raftqueue.internal.http.ErrorFormat;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Response;
@@ -11,8 +11,8 @@ import io.raftqueue.internal.http.json.ProblemJson;
 import io.raftqueue.internal.http.server.Call;
 import io.raftqueue.internal.http.server.Protocol;
 import io.raftqueue.internal.http.server.Route;
-import io.raftqueue.internal.spi.RawQueues;
-import io.raftqueue.internal.text.Causes;
+import io.raftqueue.internal.model.command.Feature;
+import io.raftqueue.internal.model.spi.RawQueues;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;

@@ -1,14 +1,14 @@
 package io.raftqueue.internal.http.sqs;
 
-import io.raftqueue.internal.access.ClientRole;
-import io.raftqueue.internal.access.Operation;
-import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.base.access.ClientRole;
+import io.raftqueue.internal.base.access.Operation;
+import io.raftqueue.internal.base.text.Name;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.ResponseBuffer;
 import io.raftqueue.internal.http.auth.Permission;
 import io.raftqueue.internal.http.server.Call;
-import io.raftqueue.internal.spi.RawQueues;
-import io.raftqueue.internal.text.Name;
+import io.raftqueue.internal.model.command.ReplicatedQueueStats;
+import io.raftqueue.internal.model.spi.RawQueues;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

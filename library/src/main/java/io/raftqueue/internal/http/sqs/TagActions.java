@@ -1,9 +1,9 @@
 package io.raftqueue.internal.http.sqs;
 
-import io.raftqueue.internal.command.ReplicatedQueueStats;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.Uri;
-import io.raftqueue.internal.spi.RawQueues.Change;
+import io.raftqueue.internal.model.command.ReplicatedQueueStats;
+import io.raftqueue.internal.model.spi.RawQueues.Change;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;

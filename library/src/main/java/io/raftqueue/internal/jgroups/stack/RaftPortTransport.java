@@ -1,5 +1,6 @@
 package io.raftqueue.internal.jgroups.stack;
 
+import io.raftqueue.internal.engine.jgroups.stack.PortTransport;
 import org.jgroups.annotations.MBean;
 
 /** The transport of the shipped stack. Users copy this class's full name from {@code stack.xml}, so it must stay. */

@@ -2,9 +2,9 @@ package io.raftqueue.internal.node.async;
 
 import io.raftqueue.ClosedException;
 import io.raftqueue.RaftQueueException;
-import io.raftqueue.internal.backend.CallFuture;
-import io.raftqueue.internal.lifecycle.Supervisor;
-import io.raftqueue.internal.text.Causes;
+import io.raftqueue.internal.base.lifecycle.Supervisor;
+import io.raftqueue.internal.base.text.Causes;
+import io.raftqueue.internal.model.backend.CallFuture;
 import java.time.Duration;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;

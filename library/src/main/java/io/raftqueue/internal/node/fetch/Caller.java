@@ -1,6 +1,6 @@
 package io.raftqueue.internal.node.fetch;
 
-import io.raftqueue.internal.lifecycle.Lifecycle;
+import io.raftqueue.internal.base.lifecycle.Lifecycle;
 import io.raftqueue.internal.node.fetch.Fetches.Fetch;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -5,7 +5,7 @@ import io.raftqueue.NoLeaderException;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.OverloadedException;
 import io.raftqueue.StorageFullException;
-import io.raftqueue.internal.text.TimeText;
+import io.raftqueue.internal.base.text.TimeText;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 

@@ -1,6 +1,6 @@
 package io.raftqueue.internal.node.fetch;
 
-import io.raftqueue.internal.time.Clock;
+import io.raftqueue.internal.base.time.Clock;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

@@ -1,10 +1,10 @@
 package io.raftqueue.internal.node.fetch;
 
-import io.raftqueue.internal.backend.ClientBackend;
-import io.raftqueue.internal.backend.HeaderSizes;
-import io.raftqueue.internal.command.Command;
-import io.raftqueue.internal.command.ReplicatedQueueStats;
-import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.model.backend.ClientBackend;
+import io.raftqueue.internal.model.backend.HeaderSizes;
+import io.raftqueue.internal.model.command.Command;
+import io.raftqueue.internal.model.command.ReplicatedQueueStats;
+import io.raftqueue.internal.model.command.Result;
 import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.node.fetch.Fetches.Fetch;
 import java.util.ArrayList;

@@ -1,12 +1,12 @@
 package io.raftqueue.internal.node.fetch;
 
-import io.raftqueue.internal.backend.QueueBackend;
-import io.raftqueue.internal.command.Command;
-import io.raftqueue.internal.command.DeliveryCommand;
-import io.raftqueue.internal.command.Feature;
-import io.raftqueue.internal.command.ReplicatedQueueStats;
-import io.raftqueue.internal.command.Setting;
-import io.raftqueue.internal.text.TimeText;
+import io.raftqueue.internal.base.text.TimeText;
+import io.raftqueue.internal.model.backend.QueueBackend;
+import io.raftqueue.internal.model.command.Command;
+import io.raftqueue.internal.model.command.DeliveryCommand;
+import io.raftqueue.internal.model.command.Feature;
+import io.raftqueue.internal.model.command.ReplicatedQueueStats;
+import io.raftqueue.internal.model.command.Setting;
 import java.security.SecureRandom;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;

@@ -1,7 +1,7 @@
 package io.raftqueue.internal.node.fetch;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.raftqueue.internal.heap.HeapShare;
+import io.raftqueue.internal.base.heap.HeapShare;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.Map;

@@ -2,11 +2,11 @@ package io.raftqueue.internal.node.fetch;
 
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.codec.EncodedMessage;
-import io.raftqueue.internal.backend.BodyUnavailableException;
-import io.raftqueue.internal.backend.HeaderSizes;
-import io.raftqueue.internal.backend.QueueBackend;
-import io.raftqueue.internal.command.MessageBody;
-import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.model.backend.BodyUnavailableException;
+import io.raftqueue.internal.model.backend.HeaderSizes;
+import io.raftqueue.internal.model.backend.QueueBackend;
+import io.raftqueue.internal.model.command.MessageBody;
+import io.raftqueue.internal.model.command.Result;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,7 +34,7 @@ public record FetchedMessage(
     /**
      * The lease of a message.
      *
-     * @param entry identifies the delivery; see {@link io.raftqueue.internal.command.DeliveryCommand.Delivery}
+     * @param entry identifies the delivery; see {@link io.raftqueue.internal.model.command.DeliveryCommand.Delivery}
      * @param nanos the full lease duration
      * @param endsNanos the time until which the lease is guaranteed to last
      * @param firstDeliveredAtMillis 0 unless the lease {@linkplain FetchMode#recordsTime records it}

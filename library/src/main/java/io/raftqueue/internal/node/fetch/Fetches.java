@@ -1,6 +1,6 @@
 package io.raftqueue.internal.node.fetch;
 
-import io.raftqueue.internal.command.Result;
+import io.raftqueue.internal.model.command.Result;
 import java.util.ArrayDeque;
 import java.util.Iterator;
 import java.util.List;

@@ -1,12 +1,12 @@
 package io.raftqueue.internal.node.fetch;
 
-import io.raftqueue.internal.backend.ClientBackend;
-import io.raftqueue.internal.backend.Incoming;
-import io.raftqueue.internal.backend.QueueBackend;
-import io.raftqueue.internal.backend.Waiters;
-import io.raftqueue.internal.lifecycle.ByOwner;
-import io.raftqueue.internal.lifecycle.Lifecycle;
-import io.raftqueue.internal.time.Clock;
+import io.raftqueue.internal.base.lifecycle.ByOwner;
+import io.raftqueue.internal.base.lifecycle.Lifecycle;
+import io.raftqueue.internal.base.time.Clock;
+import io.raftqueue.internal.model.backend.ClientBackend;
+import io.raftqueue.internal.model.backend.Incoming;
+import io.raftqueue.internal.model.backend.QueueBackend;
+import io.raftqueue.internal.model.backend.Waiters;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;

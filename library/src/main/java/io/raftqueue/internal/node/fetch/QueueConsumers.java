@@ -1,7 +1,7 @@
 package io.raftqueue.internal.node.fetch;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.raftqueue.internal.command.ReplicatedQueueStats;
+import io.raftqueue.internal.model.command.ReplicatedQueueStats;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;

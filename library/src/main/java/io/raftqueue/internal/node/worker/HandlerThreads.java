@@ -1,7 +1,7 @@
 package io.raftqueue.internal.node.worker;
 
-import io.raftqueue.internal.lifecycle.DaemonThreads;
-import io.raftqueue.internal.lifecycle.Supervisor;
+import io.raftqueue.internal.base.lifecycle.DaemonThreads;
+import io.raftqueue.internal.base.lifecycle.Supervisor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;

@@ -1,7 +1,7 @@
 package io.raftqueue.internal.node.worker;
 
 import io.raftqueue.WorkerOptions;
-import io.raftqueue.internal.command.Setting;
+import io.raftqueue.internal.model.command.Setting;
 import java.util.concurrent.TimeUnit;
 
 /**

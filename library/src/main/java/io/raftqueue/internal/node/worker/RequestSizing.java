@@ -1,7 +1,7 @@
 package io.raftqueue.internal.node.worker;
 
-import io.raftqueue.internal.backend.ClientBackend;
-import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.model.backend.ClientBackend;
+import io.raftqueue.internal.model.command.DeliveryCommand;
 
 /**
  * The part of {@link WorkerMachine} that divides the messages that it wants into requests, by what the last response

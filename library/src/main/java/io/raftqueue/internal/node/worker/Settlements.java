@@ -1,8 +1,8 @@
 package io.raftqueue.internal.node.worker;
 
 import io.raftqueue.Settlement;
-import io.raftqueue.internal.command.AckWithResults;
-import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.model.command.AckWithResults;
+import io.raftqueue.internal.model.command.DeliveryCommand;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

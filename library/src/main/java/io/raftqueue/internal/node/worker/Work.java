@@ -2,9 +2,9 @@ package io.raftqueue.internal.node.worker;
 
 import io.raftqueue.BatchHandler;
 import io.raftqueue.Handler;
-import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.base.text.TimeText;
+import io.raftqueue.internal.model.command.DeliveryCommand;
 import io.raftqueue.internal.node.async.Calls;
-import io.raftqueue.internal.text.TimeText;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;

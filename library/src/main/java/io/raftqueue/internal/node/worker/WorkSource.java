@@ -56,7 +56,7 @@ public interface WorkSource<T> {
     /** Settles deliveries with the same {@link LeasedDelivery#queueUid} in one step. Completes with the stale ones. */
     CompletableFuture<List<LeasedDelivery<T>>> settle(List<LeasedDelivery<T>> deliveries, Settlement settlement);
 
-    /** See {@link io.raftqueue.internal.backend.QueueBackend#joinAcks}. */
+    /** See {@link io.raftqueue.internal.model.backend.QueueBackend#joinAcks}. */
     void joinAcks(Runnable submissions);
 
     /** Extends leases. Before the future completes, each delivery has its new deadline or has ended. */

@@ -2,7 +2,7 @@ package io.raftqueue.internal.node.worker;
 
 import io.raftqueue.Settlement;
 import io.raftqueue.WorkerOptions;
-import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.model.command.DeliveryCommand;
 import io.raftqueue.internal.node.async.Calls;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,7 +2,7 @@ package io.raftqueue.internal.http.auth;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftqueue.internal.access.Client;
+import io.raftqueue.internal.base.access.Client;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;

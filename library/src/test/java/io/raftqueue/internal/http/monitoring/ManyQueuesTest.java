@@ -12,7 +12,7 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
-import io.raftqueue.internal.spi.InternalNode;
+import io.raftqueue.internal.model.spi.InternalNode;
 import io.raftqueue.jmx.NodeBeans;
 import java.lang.management.ManagementFactory;
 import java.net.URI;

@@ -3,7 +3,7 @@ package io.raftqueue.internal.http.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftqueue.internal.heap.HeapBudget;
+import io.raftqueue.internal.base.heap.HeapBudget;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -2,7 +2,7 @@ package io.raftqueue.internal.node.fetch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftqueue.internal.heap.HeapBudget;
+import io.raftqueue.internal.base.heap.HeapBudget;
 import org.junit.jupiter.api.Test;
 
 class FetchedBytesTest {

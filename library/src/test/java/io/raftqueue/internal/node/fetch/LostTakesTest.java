@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.ClosedException;
 import io.raftqueue.OutcomeUnknownException;
-import io.raftqueue.internal.command.Command;
-import io.raftqueue.internal.command.MessageBody;
-import io.raftqueue.internal.heap.HeapBudget;
-import io.raftqueue.internal.lifecycle.Lifecycle;
-import io.raftqueue.internal.time.ManualClock;
+import io.raftqueue.internal.base.heap.HeapBudget;
+import io.raftqueue.internal.base.lifecycle.Lifecycle;
+import io.raftqueue.internal.base.time.ManualClock;
+import io.raftqueue.internal.model.command.Command;
+import io.raftqueue.internal.model.command.MessageBody;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;

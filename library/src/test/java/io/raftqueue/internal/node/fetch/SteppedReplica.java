@@ -3,15 +3,15 @@ package io.raftqueue.internal.node.fetch;
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.StorageFullException;
-import io.raftqueue.internal.command.Command;
-import io.raftqueue.internal.command.DeliveryCommand;
-import io.raftqueue.internal.command.Result;
-import io.raftqueue.internal.command.StoredMessage;
-import io.raftqueue.internal.command.StoredState;
+import io.raftqueue.internal.base.time.Clock;
+import io.raftqueue.internal.engine.replica.call.ClientSession.Submission;
+import io.raftqueue.internal.model.command.Command;
+import io.raftqueue.internal.model.command.DeliveryCommand;
+import io.raftqueue.internal.model.command.Result;
+import io.raftqueue.internal.model.command.StoredMessage;
+import io.raftqueue.internal.model.command.StoredState;
 import io.raftqueue.internal.node.EntryReplica;
 import io.raftqueue.internal.node.SingleNodeFixture;
-import io.raftqueue.internal.replica.call.ClientSession.Submission;
-import io.raftqueue.internal.time.Clock;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A replica without threads: the test triggers each command's commit, application and response. It behaves as a session
- * may; see {@link io.raftqueue.internal.replica.runtime.Replica#submit}.
+ * may; see {@link io.raftqueue.internal.engine.replica.runtime.Replica#submit}.
  */
 final class SteppedReplica extends EntryReplica {
     /** A command from this node, or from another node, in which case no local caller awaits it. */

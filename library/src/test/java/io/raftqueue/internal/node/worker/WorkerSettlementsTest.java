@@ -6,7 +6,7 @@ import static java.time.Duration.ofMillis;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.WorkerOptions;
-import io.raftqueue.internal.command.DeliveryCommand;
+import io.raftqueue.internal.model.command.DeliveryCommand;
 import io.raftqueue.internal.node.worker.ScriptedWorker.Message;
 import java.util.List;
 import org.junit.jupiter.api.Tag;

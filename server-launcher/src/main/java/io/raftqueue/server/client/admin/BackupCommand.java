@@ -1,9 +1,9 @@
 package io.raftqueue.server.client.admin;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import io.raftqueue.internal.log.BackupReader;
-import io.raftqueue.internal.log.CorruptBackupException;
-import io.raftqueue.internal.platform.PortableFiles;
+import io.raftqueue.internal.base.platform.PortableFiles;
+import io.raftqueue.internal.engine.log.BackupReader;
+import io.raftqueue.internal.engine.log.CorruptBackupException;
 import io.raftqueue.server.client.ClusterClient;
 import io.raftqueue.server.client.ServerOptions;
 import io.raftqueue.server.client.terminal.CommandFailure;

@@ -1,8 +1,8 @@
 package io.raftqueue.server.client.admin;
 
-import io.raftqueue.internal.log.BackupReader;
-import io.raftqueue.internal.log.CorruptBackupException;
-import io.raftqueue.internal.platform.PortableFiles;
+import io.raftqueue.internal.base.platform.PortableFiles;
+import io.raftqueue.internal.engine.log.BackupReader;
+import io.raftqueue.internal.engine.log.CorruptBackupException;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.client.terminal.Progress;
 import java.io.BufferedInputStream;

@@ -2,7 +2,7 @@ package io.raftqueue.server.client.admin;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.internal.base.text.HostPort;
 import io.raftqueue.server.client.ClusterClient;
 import io.raftqueue.server.client.MemberTexts;
 import io.raftqueue.server.client.NodeClient;

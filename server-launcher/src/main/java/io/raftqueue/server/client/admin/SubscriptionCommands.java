@@ -2,10 +2,10 @@ package io.raftqueue.server.client.admin;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.raftqueue.Subscription;
+import io.raftqueue.internal.base.text.SubscriptionText;
 import io.raftqueue.internal.http.json.Json;
 import io.raftqueue.internal.http.json.JsonText;
 import io.raftqueue.internal.http.json.SubscriptionJson;
-import io.raftqueue.internal.text.SubscriptionText;
 import io.raftqueue.server.client.ClusterClient;
 import io.raftqueue.server.client.ServerOptions;
 import io.raftqueue.server.client.terminal.CommandFailure;

@@ -1,8 +1,8 @@
 package io.raftqueue.server.client.admin;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.raftqueue.internal.command.TenantStats;
-import io.raftqueue.internal.text.TenantText;
+import io.raftqueue.internal.base.text.TenantText;
+import io.raftqueue.internal.model.command.TenantStats;
 import io.raftqueue.server.client.ClusterClient;
 import io.raftqueue.server.client.ServerOptions;
 import io.raftqueue.server.client.SingleQueueCommand;

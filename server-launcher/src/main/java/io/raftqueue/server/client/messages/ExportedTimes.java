@@ -1,9 +1,9 @@
 package io.raftqueue.server.client.messages;
 
 import io.raftqueue.SendOptions;
+import io.raftqueue.internal.base.text.TimeLimits;
+import io.raftqueue.internal.base.text.TimeText;
 import io.raftqueue.internal.http.json.Timestamps;
-import io.raftqueue.internal.text.TimeLimits;
-import io.raftqueue.internal.text.TimeText;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;

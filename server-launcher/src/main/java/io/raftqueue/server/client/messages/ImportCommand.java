@@ -2,10 +2,10 @@ package io.raftqueue.server.client.messages;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import io.raftqueue.SendResult;
+import io.raftqueue.internal.base.text.Name;
+import io.raftqueue.internal.base.text.TextInput;
 import io.raftqueue.internal.http.json.Json;
 import io.raftqueue.internal.http.json.JsonText;
-import io.raftqueue.internal.text.Name;
-import io.raftqueue.internal.text.TextInput;
 import io.raftqueue.server.client.ClusterClient;
 import io.raftqueue.server.client.ServerOptions;
 import io.raftqueue.server.client.messages.ImportedLine.Kind;

@@ -7,7 +7,7 @@ import io.raftqueue.Subscription;
 import io.raftqueue.internal.http.json.JsonText;
 import io.raftqueue.internal.http.json.SettingsJson;
 import io.raftqueue.internal.http.json.SubscriptionJson;
-import io.raftqueue.internal.settings.QueueSetting;
+import io.raftqueue.internal.model.settings.QueueSetting;
 import io.raftqueue.server.client.ClusterClient;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import java.io.IOException;

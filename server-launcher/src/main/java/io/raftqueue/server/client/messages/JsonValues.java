@@ -1,8 +1,8 @@
 package io.raftqueue.server.client.messages;
 
+import io.raftqueue.internal.base.text.TextInput;
+import io.raftqueue.internal.base.text.TextInput.UnreadableException;
 import io.raftqueue.internal.http.json.Json;
-import io.raftqueue.internal.text.TextInput;
-import io.raftqueue.internal.text.TextInput.UnreadableException;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -2,11 +2,11 @@ package io.raftqueue.server.client.messages;
 
 import io.raftqueue.Delivery;
 import io.raftqueue.codec.EncodedMessage;
+import io.raftqueue.internal.base.text.ReservedHeaders;
 import io.raftqueue.internal.http.ResponseBuffer;
 import io.raftqueue.internal.http.json.MessageJson;
 import io.raftqueue.internal.http.json.PayloadMode;
 import io.raftqueue.internal.http.json.SendOption;
-import io.raftqueue.internal.text.ReservedHeaders;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;

@@ -1,8 +1,8 @@
 package io.raftqueue.server.client.messages;
 
 import io.raftqueue.ErrorCode;
+import io.raftqueue.internal.base.text.ErrorPattern;
 import io.raftqueue.internal.http.json.MessageJson;
-import io.raftqueue.internal.text.ErrorPattern;
 import io.raftqueue.server.client.ClusterClient;
 import io.raftqueue.server.client.NodeClient;
 import io.raftqueue.server.client.terminal.CommandFailure;

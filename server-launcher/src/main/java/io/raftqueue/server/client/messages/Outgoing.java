@@ -2,10 +2,10 @@ package io.raftqueue.server.client.messages;
 
 import io.raftqueue.SendOptions;
 import io.raftqueue.codec.EncodedMessage;
+import io.raftqueue.internal.base.text.ReservedHeaders;
 import io.raftqueue.internal.http.json.Json;
 import io.raftqueue.internal.http.json.MessageJson;
 import io.raftqueue.internal.http.json.SendOption;
-import io.raftqueue.internal.text.ReservedHeaders;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;

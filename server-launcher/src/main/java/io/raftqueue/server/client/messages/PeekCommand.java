@@ -1,6 +1,6 @@
 package io.raftqueue.server.client.messages;
 
-import io.raftqueue.internal.text.ErrorPattern;
+import io.raftqueue.internal.base.text.ErrorPattern;
 import io.raftqueue.server.client.ClusterClient;
 import io.raftqueue.server.client.NodeClient;
 import io.raftqueue.server.client.ServerOptions;

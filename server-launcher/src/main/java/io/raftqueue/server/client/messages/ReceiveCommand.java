@@ -1,7 +1,7 @@
 package io.raftqueue.server.client.messages;
 
 import io.raftqueue.Settlement;
-import io.raftqueue.internal.text.TimeLimits;
+import io.raftqueue.internal.base.text.TimeLimits;
 import io.raftqueue.server.client.ClusterClient;
 import io.raftqueue.server.client.ServerOptions;
 import io.raftqueue.server.client.SingleQueueCommand;

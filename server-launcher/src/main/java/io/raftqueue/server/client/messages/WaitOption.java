@@ -1,7 +1,7 @@
 package io.raftqueue.server.client.messages;
 
-import io.raftqueue.internal.text.TimeLimits;
-import io.raftqueue.internal.text.TimeText;
+import io.raftqueue.internal.base.text.TimeLimits;
+import io.raftqueue.internal.base.text.TimeText;
 import io.raftqueue.server.client.terminal.OptionValue;
 import java.time.Duration;
 import java.util.Map;

@@ -1,6 +1,6 @@
 package io.raftqueue.server.client.terminal;
 
-import io.raftqueue.internal.text.Causes;
+import io.raftqueue.internal.base.text.Causes;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -1,8 +1,8 @@
 package io.raftqueue.server.client.terminal;
 
-import io.raftqueue.internal.text.HostPort;
-import io.raftqueue.internal.text.HostPort.Use;
-import io.raftqueue.internal.text.TimeText;
+import io.raftqueue.internal.base.text.HostPort;
+import io.raftqueue.internal.base.text.HostPort.Use;
+import io.raftqueue.internal.base.text.TimeText;
 import java.io.File;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package io.raftqueue.server.client.terminal;
 
-import io.raftqueue.internal.platform.Platform;
-import io.raftqueue.internal.platform.PortableFiles;
+import io.raftqueue.internal.base.platform.Platform;
+import io.raftqueue.internal.base.platform.PortableFiles;
 import java.io.Console;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;

@@ -1,6 +1,6 @@
 package io.raftqueue.server.client.work;
 
-import io.raftqueue.internal.platform.Platform;
+import io.raftqueue.internal.base.platform.Platform;
 import java.io.File;
 import java.io.IOException;
 import java.io.OutputStream;

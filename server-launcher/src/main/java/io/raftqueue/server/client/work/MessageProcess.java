@@ -2,9 +2,9 @@ package io.raftqueue.server.client.work;
 
 import io.raftqueue.Settlement;
 import io.raftqueue.codec.EncodedMessage;
+import io.raftqueue.internal.base.text.ErrorText;
 import io.raftqueue.internal.http.json.MessageJson;
-import io.raftqueue.internal.spi.SizeLimit;
-import io.raftqueue.internal.text.ErrorText;
+import io.raftqueue.internal.model.spi.SizeLimit;
 import io.raftqueue.server.client.messages.Leased;
 import io.raftqueue.server.client.messages.QueueClient;
 import io.raftqueue.server.client.terminal.Output;

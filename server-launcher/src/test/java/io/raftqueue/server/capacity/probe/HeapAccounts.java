@@ -1,7 +1,7 @@
 package io.raftqueue.server.capacity.probe;
 
-import io.raftqueue.internal.heap.HeapBudget;
-import io.raftqueue.internal.heap.HeapShare;
+import io.raftqueue.internal.base.heap.HeapBudget;
+import io.raftqueue.internal.base.heap.HeapShare;
 import java.util.List;
 
 /** Adds up what a server believes that it holds: its heap budget without the allowance for snapshots, and its bounded caches. */

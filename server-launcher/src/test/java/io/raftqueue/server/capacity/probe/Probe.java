@@ -2,10 +2,10 @@ package io.raftqueue.server.capacity.probe;
 
 import io.raftqueue.RaftNode;
 import io.raftqueue.Role;
-import io.raftqueue.internal.command.DeliveryCommand.PassTime;
+import io.raftqueue.internal.engine.log.SegmentedLog;
+import io.raftqueue.internal.engine.replica.runtime.Replica;
 import io.raftqueue.internal.http.server.UndertowServer;
-import io.raftqueue.internal.log.SegmentedLog;
-import io.raftqueue.internal.replica.runtime.Replica;
+import io.raftqueue.internal.model.command.DeliveryCommand.PassTime;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.PrintWriter;

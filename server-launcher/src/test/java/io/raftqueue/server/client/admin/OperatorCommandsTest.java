@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftqueue.RaftNode;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
-import io.raftqueue.internal.log.BackupReader;
+import io.raftqueue.internal.engine.log.BackupReader;
 import io.raftqueue.server.client.CommandRun;
 import io.raftqueue.simulation.StubServer;
 import java.io.ByteArrayInputStream;

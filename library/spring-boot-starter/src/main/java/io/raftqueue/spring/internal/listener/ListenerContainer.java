@@ -2,7 +2,7 @@ package io.raftqueue.spring.internal.listener;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.Worker;
-import io.raftqueue.internal.lifecycle.DaemonThreads;
+import io.raftqueue.internal.base.lifecycle.DaemonThreads;
 import io.raftqueue.spring.QueueListeners;
 import io.raftqueue.spring.internal.declaration.ListenerSubscription;
 import io.raftqueue.spring.internal.declaration.QueueConfigurer;

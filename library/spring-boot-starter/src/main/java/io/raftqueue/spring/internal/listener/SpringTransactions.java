@@ -1,7 +1,7 @@
 package io.raftqueue.spring.internal.listener;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.raftqueue.internal.spi.JobTransactions;
+import io.raftqueue.internal.model.spi.JobTransactions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

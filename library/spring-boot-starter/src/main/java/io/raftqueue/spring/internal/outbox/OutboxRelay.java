@@ -8,7 +8,7 @@ import io.raftqueue.QueueFullException;
 import io.raftqueue.QueueProvider;
 import io.raftqueue.SendOptions;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.internal.lifecycle.DaemonThreads;
+import io.raftqueue.internal.base.lifecycle.DaemonThreads;
 import io.raftqueue.spring.internal.declaration.QueueConfigurer;
 import io.raftqueue.spring.internal.support.Futures;
 import io.raftqueue.spring.internal.support.Loggers;

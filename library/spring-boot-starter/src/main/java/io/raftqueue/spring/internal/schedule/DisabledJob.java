@@ -4,7 +4,7 @@ import io.raftqueue.Message;
 import io.raftqueue.MessageStatus;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.SendOptions;
-import io.raftqueue.internal.lifecycle.DaemonThreads;
+import io.raftqueue.internal.base.lifecycle.DaemonThreads;
 import io.raftqueue.spring.internal.support.Futures;
 import io.raftqueue.spring.internal.support.Loggers;
 import io.raftqueue.spring.internal.support.Threads;

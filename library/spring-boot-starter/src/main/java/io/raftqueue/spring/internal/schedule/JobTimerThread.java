@@ -4,7 +4,7 @@ import io.raftqueue.Deliveries;
 import io.raftqueue.Delivery;
 import io.raftqueue.QueueStats;
 import io.raftqueue.RaftQueueException;
-import io.raftqueue.internal.lifecycle.DaemonThreads;
+import io.raftqueue.internal.base.lifecycle.DaemonThreads;
 import io.raftqueue.internal.node.ReplicatedNode;
 import io.raftqueue.spring.internal.support.Loggers;
 import io.raftqueue.spring.internal.support.Threads;

@@ -3,7 +3,7 @@ package io.raftqueue.spring.internal.support;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.EncodedPayload;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.internal.spi.ResultCodecs;
+import io.raftqueue.internal.model.spi.ResultCodecs;
 import io.raftqueue.spring.PayloadCodecFactory;
 
 /** A payload codec that makes its queue handle encode and decode results with the application's codecs. */

@@ -1,6 +1,6 @@
 package io.raftqueue.spring.internal.support;
 
-import io.raftqueue.internal.lifecycle.DaemonThreads;
+import io.raftqueue.internal.base.lifecycle.DaemonThreads;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ExecutorService;

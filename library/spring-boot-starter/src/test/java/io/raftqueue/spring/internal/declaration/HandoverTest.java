@@ -13,7 +13,7 @@ import io.raftqueue.RaftQueueClient;
 import io.raftqueue.Subscription;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
-import io.raftqueue.internal.settings.QueueSetting;
+import io.raftqueue.internal.model.settings.QueueSetting;
 import io.raftqueue.spring.Applications;
 import io.raftqueue.spring.ReleasedStarterTest;
 import io.raftqueue.testing.TestClock;

@@ -1,0 +1,79 @@
+package io.raftqueue.internal.engine.membership;
+
+import io.raftqueue.internal.engine.consensus.Configuration;
+import io.raftqueue.internal.engine.consensus.Consensus;
+import io.raftqueue.internal.engine.consensus.Member;
+import io.raftqueue.internal.model.command.Feature;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+
+/** Knows which other members lack bodies, and which can supply them. Owned by the Raft thread. */
+public final class MemberDamage {
+    /** Allows for two lost messages. */
+    private static final long REPEAT_NANOS = 3 * MemberReports.INTERVAL_NANOS;
+
+    private final UUID self;
+    private final Consensus consensus;
+    private final FormatLevels levels;
+    /** When each damaged member last said so. */
+    private final Map<UUID, Long> damagedAt = Peers.mostRecent();
+
+    MemberDamage(UUID self, Consensus consensus, FormatLevels levels) {
+        this.self = self;
+        this.consensus = consensus;
+        this.levels = levels;
+    }
+
+    void onDamaged(UUID member, long now) {
+        damagedAt.put(member, now);
+    }
+
+    /**
+     * Handles a member's periodic report, which a damaged member sends together with a notice of its damage. The member counts as
+     * repaired once reports arrive without those notices, so one that is down still counts as damaged.
+     */
+    void onReport(UUID member, long now) {
+        damagedAt.computeIfPresent(member, (same, at) -> now - at >= REPEAT_NANOS ? null : at);
+    }
+
+    /** Whether a voter other than this node and the given member lacks bodies. */
+    public boolean isVoterDamagedBesides(UUID excepted) {
+        return others().stream()
+                .filter(member -> member.voter() && !member.incarnation().equals(excepted))
+                .anyMatch(member -> damagedAt.containsKey(member.incarnation()));
+    }
+
+    /** Whether every member is known to run a release that repairs. */
+    public boolean allSupportRepair() {
+        return Feature.REPAIR.isIn(levels.common());
+    }
+
+    /** Returns the other members that are known to run a release that supplies bodies. */
+    public List<Member> suppliers() {
+        return others().stream()
+                .filter(member -> Feature.REPAIR.isIn(levels.lastKnown(member)))
+                .toList();
+    }
+
+    /** Whether another member supplies bodies, or has not stated its release yet. */
+    public boolean mayBeSupplied() {
+        Configuration configuration = consensus.configuration();
+        for (Member member : configuration == null ? List.<Member>of() : configuration.members()) {
+            int level = levels.lastKnown(member);
+            if (!member.incarnation().equals(self) && (level == 0 || Feature.REPAIR.isIn(level))) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private List<Member> others() {
+        Configuration configuration = consensus.configuration();
+        return configuration == null
+                ? List.of()
+                : configuration.members().stream()
+                        .filter(member -> !member.incarnation().equals(self))
+                        .toList();
+    }
+}

@@ -1,0 +1,225 @@
+package io.raftqueue.internal.engine.membership;
+
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * Chooses the next change of a cluster that keeps a target number of voters. It swaps voters, and never gives up a vote
+ * that no candidate can take. It is a pure function of the members' states, so a new leader finishes a swap without
+ * knowing of it.
+ */
+final class VoterPolicy {
+    static final int MAX_VOTERS = 7;
+
+    /** What the leader has heard from a member. */
+    enum Contact {
+        LIVE,
+        /** It does not respond, but may be restarting. */
+        DOWN,
+        /** It has not responded for 3 s. */
+        UNRESPONSIVE,
+        /** It is unlisted, announced its shutdown, and is gone. */
+        CLOSED,
+        /** It has not responded for a minute. */
+        SILENT
+    }
+
+    /** Whether a member runs with the {@code voters} option. Without it, a learner is never ready and never rejoins. */
+    enum Option {
+        SET,
+        UNSET,
+        UNKNOWN
+    }
+
+    /** The state of one member. {@code caughtUp} says that a learner could be promoted. */
+    record Node(
+            String id,
+            boolean voter,
+            boolean leader,
+            boolean listed,
+            Contact contact,
+            boolean closing,
+            boolean caughtUp,
+            Option option) {
+        boolean isLive() {
+            return contact == Contact.LIVE;
+        }
+
+        boolean isSilent() {
+            return contact == Contact.CLOSED || contact == Contact.SILENT;
+        }
+
+        boolean isCandidate() {
+            return !voter && isLive() && caughtUp && !closing;
+        }
+
+        boolean isCatchingUp() {
+            return !voter && isLive() && !caughtUp && !closing;
+        }
+
+        /** Whether this voter may be demoted although it is not silent. */
+        private boolean yields() {
+            return !listed && option == Option.SET;
+        }
+
+        /** Whether this voter has been away for long enough to be replaced. Nothing says that an unlisted one returns. */
+        private boolean isLost() {
+            return isSilent() || (yields() && contact == Contact.UNRESPONSIVE);
+        }
+
+        private Node asSilent() {
+            return new Node(id, voter, leader, listed, Contact.SILENT, closing, caughtUp, option);
+        }
+
+        private String describeSilence() {
+            return contact == Contact.CLOSED
+                    ? "it has closed"
+                    : "it has not responded for " + (isSilent() ? "a minute" : "3 s");
+        }
+    }
+
+    enum Action {
+        PROMOTE,
+        DEMOTE,
+        REMOVE,
+        /** Makes the member the leader, so that it can demote the present one. */
+        TRANSFER_LEADERSHIP
+    }
+
+    /** One change, with a reason that can follow "because". */
+    record Step(Action action, String id, String reason) {}
+
+    private final int target;
+    private final List<Node> members;
+    private final List<Node> voters;
+    private final List<Node> candidates;
+
+    private VoterPolicy(int target, List<Node> members) {
+        this.target = target;
+        this.members = members;
+        this.voters = members.stream().filter(Node::voter).toList();
+        this.candidates = members.stream()
+                .filter(Node::isCandidate)
+                .sorted(Comparator.comparing(node -> !node.listed()))
+                .toList();
+    }
+
+    /** Returns the next step for a committed configuration, if one is due. Of equal candidates, it promotes the first. */
+    static Optional<Step> next(int target, List<Node> members) {
+        var policy = new VoterPolicy(target, members);
+        return policy.approachTarget().or(policy::promoteWithoutOption).or(policy::removeSilent);
+    }
+
+    /** Whether a step would become due if this voter never responded again. */
+    static boolean wouldReplace(int target, List<Node> members, Node voter) {
+        return next(
+                        target,
+                        members.stream()
+                                .map(node -> node.equals(voter) ? node.asSilent() : node)
+                                .toList())
+                .isPresent();
+    }
+
+    private Optional<Step> approachTarget() {
+        String count = "the cluster had " + voters.size() + (voters.size() == 1 ? " voter" : " voters") + " instead of "
+                + target;
+        if (voters.size() < target) {
+            return promote(any -> true, count);
+        }
+        if (voters.size() > target) {
+            return demoteLost()
+                    .or(this::demoteClosing)
+                    .or(() -> demote(voter -> voter.yields() && !voter.isLive(), count))
+                    .or(() -> demote(Node::yields, count));
+        }
+        // A lost voter goes first: a fourth voter would raise the majority to three, all of which must then stay up.
+        return candidates.isEmpty()
+                ? Optional.empty()
+                : demoteLost().or(this::replaceClosing).or(this::replaceUnlisted);
+    }
+
+    /** Promotes a candidate for a closing voter. If that is not {@linkplain #isSafe safe}, demotes the voter first. */
+    private Optional<Step> replaceClosing() {
+        return voters.stream()
+                .filter(voter -> voter.yields() && voter.closing())
+                .findFirst()
+                .flatMap(closing ->
+                        promote(any -> true, closing.id() + " is closing").or(this::demoteClosing));
+    }
+
+    private Optional<Step> replaceUnlisted() {
+        return voters.stream()
+                .filter(voter -> voter.yields() || (!voter.listed() && voter.isSilent()))
+                .findFirst()
+                .flatMap(voter -> promote(Node::listed, "members lists it, and not " + voter.id()));
+    }
+
+    private Optional<Step> promoteWithoutOption() {
+        return voters.size() < MAX_VOTERS
+                ? promote(node -> node.option() == Option.UNSET, "it runs without the voters option")
+                : Optional.empty();
+    }
+
+    private Optional<Step> removeSilent() {
+        return members.stream()
+                .filter(node -> !node.voter() && !node.listed() && node.isSilent() && node.option() != Option.UNSET)
+                .findFirst()
+                .map(node -> new Step(Action.REMOVE, node.id(), node.describeSilence()));
+    }
+
+    private Optional<Step> promote(Predicate<Node> eligible, String reason) {
+        return candidates.stream()
+                .filter(eligible)
+                .filter(node ->
+                        isSafe(Stream.concat(voters.stream(), Stream.of(node)).toList()))
+                .findFirst()
+                .map(node -> new Step(Action.PROMOTE, node.id(), reason));
+    }
+
+    private Optional<Step> demoteLost() {
+        return demotable(Node::isLost).map(node -> new Step(Action.DEMOTE, node.id(), node.describeSilence()));
+    }
+
+    private Optional<Step> demoteClosing() {
+        return demote(voter -> voter.yields() && voter.closing(), "it is closing");
+    }
+
+    private Optional<Step> demote(Predicate<Node> eligible, String reason) {
+        return demotable(eligible)
+                .flatMap(node -> node.leader()
+                        ? successor().map(next -> new Step(Action.TRANSFER_LEADERSHIP, next.id(), reason))
+                        : Optional.of(new Step(Action.DEMOTE, node.id(), reason)));
+    }
+
+    /** Prefers followers, which spares an election, and then unlisted voters, which may never return. */
+    private Optional<Node> demotable(Predicate<Node> eligible) {
+        return voters.stream()
+                .filter(eligible)
+                .filter(node ->
+                        isSafe(voters.stream().filter(v -> !v.equals(node)).toList()))
+                .min(Comparator.comparing(Node::leader).thenComparing(Node::listed));
+    }
+
+    /** Prefers a voter that applies this policy too, and then one that stays. */
+    private Optional<Node> successor() {
+        return voters.stream()
+                .filter(node -> !node.leader() && node.isLive())
+                .min(Comparator.comparing((Node node) -> node.option() != Option.SET)
+                        .thenComparing(Node::closing));
+    }
+
+    /**
+     * Whether a majority of these voters is live, and the listed members keep their majority. That also holds between the
+     * two steps of a swap, because all instances may stop at any time, and only the listed ones are certain to return.
+     */
+    private boolean isSafe(List<Node> next) {
+        return isMajority(next, Node::isLive) && (isMajority(next, Node::listed) || !isMajority(voters, Node::listed));
+    }
+
+    private static boolean isMajority(List<Node> voters, Predicate<Node> part) {
+        return 2 * voters.stream().filter(part).count() > voters.size();
+    }
+}

@@ -1,8 +1,0 @@
-/**
- * The health model: the problems of a node, its cluster and its queues, with their remedies. Reads the status and samples
- * of the messages of a node, and never changes them.
- */
-@NullMarked
-package io.raftqueue.internal.health;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,0 @@
-/**
- * {@code Lifecycle}: how a node, a client or one of their parts goes from running to closed. {@code DaemonThreads}: their
- * background threads.
- */
-@NullMarked
-package io.raftqueue.internal.lifecycle;
-
-import org.jspecify.annotations.NullMarked;

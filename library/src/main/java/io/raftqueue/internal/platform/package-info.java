@@ -1,8 +1,0 @@
-/**
- * The differences between operating systems. No other code reads the system's name. The command line asks here, and keeps
- * what only it needs in {@code StandardStreams} and {@code ChildProcesses}.
- */
-@NullMarked
-package io.raftqueue.internal.platform;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** The clock and the schedulers of nodes and clients, which tests replace to control time. */
-@NullMarked
-package io.raftqueue.internal.time;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,167 @@
+package io.raftqueue.internal.engine.consensus;
+
+import static io.raftqueue.internal.engine.consensus.ReplicationScenarios.entry;
+import static io.raftqueue.internal.engine.consensus.ReplicationScenarios.envelope;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.util.List;
+
+/** Scenarios for the corner cases of a {@link RaftEngine}: whose copies and votes count, and what a conflict removes. */
+final class EngineScenarios {
+
+    static final List<RaftScenario> ALL = List.of(
+            new RaftScenario("C2", "a probe commits and acknowledges nothing beyond its index", r -> probeOfATail(r)),
+            new RaftScenario(
+                    "C8",
+                    "an acknowledgement commits the earlier entries that it completes",
+                    r -> partlyOnAMajority(r)),
+            new RaftScenario("C10", "a conflict keeps the earlier entries of its term", r -> conflictKeepsPrefix(r)),
+            new RaftScenario("C11", "a failure of the state machine stops the server", r -> failedApply(r)),
+            new RaftScenario("E8", "a learner does not count for the voter whose name it has", r -> namesake(r)),
+            new RaftScenario("E8", "the copies of a removed voter no longer count", r -> removedVoter(r)),
+            new RaftScenario("E8", "a removed leader counts neither its copy nor its vote", r -> removedLeader(r)),
+            new RaftScenario("E14", "the vote of a server with a longer log does not count", r -> longerLog(r)));
+
+    private EngineScenarios() {}
+
+    /** Returns a follower with the uncommitted entries 2 and 3 of term 2. */
+    private static SimulatedServer withTail(SimulatedCluster c) {
+        SimulatedServer f = c.server(0);
+        List<Entry> tail = List.of(entry(2, 2, 'x'), entry(3, 2, 'y'));
+        f.receive(envelope(f, c.server(1).incarnation, new RaftMessage.AppendRequest(2, 1, 1, 0, 0, tail)));
+        f.sync();
+        return f;
+    }
+
+    private static void probeOfATail(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
+        SimulatedServer f = withTail(c);
+        f.receive(envelope(f, c.server(2).incarnation, new RaftMessage.AppendRequest(3, 2, 2, 9, 0, List.of())));
+        f.flush();
+        assertThat(f.consensus.commitIndex()).isEqualTo(2);
+        assertThat(c.network.link(0, 2))
+                .extracting(Envelope::message)
+                .containsExactly(new RaftMessage.AppendResponse(3, 2, 2));
+    }
+
+    private static void conflictKeepsPrefix(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
+        SimulatedServer f = withTail(c);
+        f.receive(envelope(f, c.server(2).incarnation, new RaftMessage.AppendRequest(3, 3, 3, 0, 0, List.of())));
+        assertThat(c.network.link(0, 2))
+                .extracting(Envelope::message)
+                .containsExactly(new RaftMessage.AppendRejected(3, 3, 2, 2));
+        assertThat(f.storage.termAt(2)).as("entry 2, which may be committed").isEqualTo(2);
+    }
+
+    private static void partlyOnAMajority(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
+        SimulatedServer a = c.server(0);
+        c.elect(a);
+        long first = c.propose(a);
+        a.sync();
+        long second = c.propose(a);
+        acknowledge(a, c.server(1), second);
+        assertThat(a.consensus.commitIndex()).isEqualTo(first);
+    }
+
+    private static void acknowledge(SimulatedServer leader, SimulatedServer follower, long index) {
+        var response = new RaftMessage.AppendResponse(leader.consensus.term(), index, index);
+        leader.receive(envelope(leader, follower.incarnation, response));
+        leader.flush();
+    }
+
+    private static void failedApply(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
+        SimulatedServer a = c.server(0);
+        c.elect(a);
+        var failure = new IllegalArgumentException("unknown command");
+        assertThatThrownBy(() -> a.consensus.apply(a.storage.entry(2), entry -> {
+                    throw failure;
+                }))
+                .isSameAs(failure);
+    }
+
+    private static void namesake(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
+        SimulatedServer a = c.server(0);
+        c.elect(a);
+        SimulatedServer wiped = c.wipe(c.server(1));
+        a.consensus.changeConfiguration(a.consensus.configuration().with(wiped.member), false, a.now());
+        c.run(500);
+        c.server(2).crash();
+        long x = c.propose(a);
+        c.settle();
+        assertThat(wiped.storage.durableIndex()).isEqualTo(x);
+        assertThat(a.consensus.commitIndex()).isLessThan(x);
+    }
+
+    private static long remove(SimulatedServer leader, SimulatedServer member) {
+        Configuration next = leader.consensus.configuration().without(member.incarnation);
+        return leader.consensus.changeConfiguration(next, true, leader.now());
+    }
+
+    private static void removedVoter(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(4, engine);
+        SimulatedServer a = c.server(0);
+        c.elect(a);
+        long x = c.propose(a);
+        acknowledge(a, c.server(3), x);
+        remove(a, c.server(3));
+        acknowledge(a, c.server(1), x);
+        assertThat(a.consensus.commitIndex())
+                .as("durable on one of three voters")
+                .isLessThan(x);
+        acknowledge(a, c.server(2), x);
+        assertThat(a.consensus.commitIndex()).isEqualTo(x);
+    }
+
+    private static void removedLeader(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
+        SimulatedServer a = c.server(0);
+        c.elect(a);
+        c.server(2).crash();
+        long removal = remove(a, a);
+        c.settle();
+        assertThat(a.consensus.commitIndex()).isLessThan(removal);
+        a.crash();
+        a.start();
+        campaign(a);
+        c.settle();
+        assertThat(c.server(1).storage.votedFor()).isEqualTo(a.incarnation);
+        assertThat(a.consensus.role()).isEqualTo(RaftRole.CANDIDATE);
+    }
+
+    private static void longerLog(SimulatedEngine engine) {
+        SimulatedCluster c = SimulatedCluster.of(3, engine);
+        SimulatedServer lagging = campaignWithShortLog(c);
+        c.settle();
+        assertThat(c.server(1).consensus.term()).isEqualTo(lagging.consensus.term());
+        assertThat(lagging.consensus.role()).isEqualTo(RaftRole.CANDIDATE);
+    }
+
+    /** Returns a candidate that lacks a committed entry. Its request to the only other live server is in flight. */
+    static SimulatedServer campaignWithShortLog(SimulatedCluster c) {
+        SimulatedServer lagging = c.server(2);
+        c.elect(c.server(0));
+        c.isolate(lagging);
+        c.propose(c.server(0));
+        c.settle();
+        c.server(0).crash();
+        c.network.healAll();
+        campaign(lagging);
+        return lagging;
+    }
+
+    /** Makes a candidate, as pre-votes do that were granted before the logs diverged. */
+    private static void campaign(SimulatedServer s) {
+        s.cluster.now += 2500 * SimulatedCluster.MILLI;
+        s.tick();
+        long term = s.consensus.term();
+        for (SimulatedServer other : s.cluster.servers) {
+            s.receive(envelope(s, other.incarnation, new RaftMessage.PreVoteResponse(term, term + 1, true)));
+        }
+        assertThat(s.consensus.role()).isEqualTo(RaftRole.CANDIDATE);
+    }
+}

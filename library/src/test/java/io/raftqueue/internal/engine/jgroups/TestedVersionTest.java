@@ -1,0 +1,72 @@
+package io.raftqueue.internal.engine.jgroups;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.raftqueue.internal.engine.replica.LoggedLines;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class TestedVersionTest {
+    @TempDir
+    Path directory;
+
+    @Test
+    void untestedReleaseIsRefused() throws IOException {
+        Path code = directory.resolve(TestedVersion.RAFT_CLASS);
+        Path metadata = directory.resolve(TestedVersion.METADATA);
+        Files.createDirectories(code.getParent());
+        Files.createDirectories(metadata.getParent());
+        try (var loader = new java.net.URLClassLoader(
+                        new java.net.URL[] {directory.toUri().toURL()}, null);
+                InputStream tested = getClass().getClassLoader().getResourceAsStream(TestedVersion.RAFT_CLASS)) {
+            Files.copy(tested, code);
+            TestedVersion.check(loader);
+
+            Files.writeString(code, "other code");
+            assertThatThrownBy(() -> TestedVersion.check(loader)).hasMessageContaining("an unknown version");
+            Files.writeString(metadata, "version=1.1.5.Final");
+            assertThatThrownBy(() -> TestedVersion.check(loader))
+                    .hasMessageContainingAll("has 1.1.5.Final", "depend on");
+        }
+    }
+
+    @Test
+    void jgroups4IsRefusedWithTheRemedy() throws IOException {
+        Files.writeString(directory.resolve("JGROUPS_VERSION.properties"), "jgroups.version=4.2.30.Final");
+        try (var loader = new java.net.URLClassLoader(
+                new java.net.URL[] {directory.toUri().toURL()}, null)) {
+            assertThatThrownBy(() -> TestedVersion.check(loader))
+                    .hasMessageContainingAll("has JGroups 4.2.30.Final", "depend on org.jgroups:jgroups ");
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"5.4.13.Final,16.3.3,1", "5.5.7.Final,16.3.3,0", "5.4.13.Final,15.2.6.Final,0"})
+    void jgroupsThatIsTooOldForInfinispanIsAWarning(String jgroups, String infinispan, int warnings)
+            throws IOException {
+        write(TestedVersion.METADATA, "version=1.1.4.Final");
+        write("JGROUPS_VERSION.properties", "jgroups.version=" + jgroups);
+        write("META-INF/maven/org.infinispan/infinispan-core/pom.properties", "version=" + infinispan);
+        try (var loader = new java.net.URLClassLoader(
+                        new java.net.URL[] {directory.toUri().toURL()}, null);
+                var log = new LoggedLines(TestedVersion.class)) {
+            TestedVersion.check(loader);
+            assertThat(log.drain())
+                    .hasSize(warnings)
+                    .allMatch(line -> line.matches("WARN Infinispan 16.3.3 .* depend on .*org.jgroups:jgroups.*"));
+        }
+    }
+
+    private void write(String resource, String text) throws IOException {
+        Path file = directory.resolve(resource);
+        Files.createDirectories(file.getParent());
+        Files.writeString(file, text);
+    }
+}

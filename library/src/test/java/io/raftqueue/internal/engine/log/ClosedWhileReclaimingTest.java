@@ -1,0 +1,95 @@
+package io.raftqueue.internal.engine.log;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.NoSuchFileException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/**
+ * A stopping node waits a few seconds for background disk work, then closes the log regardless and releases the
+ * directory.
+ */
+@Timeout(180)
+class ClosedWhileReclaimingTest {
+    @Test
+    void closeWaitsForRunningCompaction() throws Exception {
+        SimulatedDisk disk = new SimulatedDisk();
+        SlowDisk slow = new SlowDisk(disk);
+        LogFixture f = LogFixture.open(slow, LogFixture.SMALL, LogQueueModel.BODIES);
+        leaveTwoOfThirtyInCompactedFiles(f.log);
+        CountDownLatch compacting = new CountDownLatch(1);
+        CountDownLatch resume = new CountDownLatch(1);
+        slow.before(operation -> operation.startsWith("create carried-"), () -> {
+            compacting.countDown();
+            ConcurrentSyncTest.awaitQuietly(resume);
+        });
+        CompletableFuture<Void> reclaiming = ConcurrentSyncTest.inNewThread(f.log::reclaim);
+        compacting.await();
+
+        CompletableFuture<Void> closing = ConcurrentSyncTest.inNewThread(f::close);
+
+        assertThatThrownBy(() -> closing.get(200, TimeUnit.MILLISECONDS)).isInstanceOf(TimeoutException.class);
+        resume.countDown();
+        closing.join();
+        long operations = disk.operations();
+        reclaiming.join();
+        assertThatThrownBy(f.log::reclaim).hasMessageContaining("is closed");
+        assertThat(disk.operations()).as("after the close").isEqualTo(operations);
+        LogQueueModel next = new LogQueueModel(LogFixture.open(disk, LogFixture.SMALL, LogQueueModel.BODIES).log);
+        assertThat(next.waiting()).isEqualTo(2);
+        next.checkBodies("the next owner");
+    }
+
+    /** An interrupt closes a reader's file, which cannot be reopened if it was deleted concurrently. */
+    @Test
+    void readerOfDeletedSegmentFindsCompactedCopy() throws IOException {
+        SlowDisk slow = new SlowDisk(new SimulatedDisk());
+        LogFixture before = LogFixture.open(slow, LogFixture.SMALL, LogQueueModel.BODIES);
+        LogQueueModel model = new LogQueueModel(before.log);
+        model.send(2, 1, 33);
+        for (int i = 0; i < 100; i++) {
+            model.send(1, 4, 150);
+        }
+        model.take(1, 400);
+        model.snapshot();
+        before.close(); // clears the caches
+        LogFixture f = LogFixture.open(slow, LogFixture.SMALL, LogQueueModel.BODIES);
+        String first = SegmentHeader.fileName(1);
+        slow.before(("read " + first)::equals, () -> {
+            for (int i = 0; i < 4; i++) {
+                f.log.reclaim();
+            }
+            throw new UncheckedIOException(new NoSuchFileException(first));
+        });
+        new LogQueueModel(f.log).checkBodies("while the first file is deleted");
+        assertThat(f.log.failure()).isNull();
+        assertThat(slow.list()).as("the first file was deleted").doesNotContain(first);
+    }
+
+    private static void leaveTwoOfThirtyInCompactedFiles(SegmentedLog log) {
+        LogQueueModel model = new LogQueueModel(log);
+        for (int i = 0; i < 300; i++) {
+            if (i % 10 == 3) {
+                model.send(2, 1, 33);
+            }
+            model.send(1, 4, 150);
+        }
+        model.take(1, 10_000);
+        model.snapshot();
+        for (int i = 0; i < 4; i++) {
+            log.reclaim();
+        }
+        model.take(2, 28);
+        model.snapshot();
+        log.reclaim();
+    }
+}

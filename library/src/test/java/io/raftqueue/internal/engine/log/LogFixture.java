@@ -1,0 +1,108 @@
+package io.raftqueue.internal.engine.log;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.internal.base.wire.ByteSource;
+import io.raftqueue.internal.engine.consensus.Entry;
+import io.raftqueue.internal.engine.log.disk.DiskDirectory;
+import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.UUID;
+
+/** A data directory and its log on a simulated disk, running on a single thread. */
+final class LogFixture implements AutoCloseable {
+    static final UUID INCARNATION = new UUID(0x1111, 0x2222);
+    static final LogOptions SMALL = LogOptions.defaults()
+            .withSegmentBytes(4096)
+            .withTailCacheBytes(1 << 20)
+            .withRetainedBytes(0)
+            .withWatermark(0, 0);
+
+    /** Reads test bodies: the payload is a sequence of (length, bytes). */
+    static final BodyReader BODIES = bodiesFrom(0);
+
+    final DiskDirectory disk;
+    final DataDirectory directory;
+    final SegmentedLog log;
+
+    private LogFixture(DiskDirectory disk, LogOptions options, BodyReader bodies) {
+        this.disk = disk;
+        this.directory = DataDirectory.open(disk, "node01", () -> INCARNATION);
+        this.log = directory.openLog(options, bodies, LogFixture::runAsBackgroundTask);
+    }
+
+    /** Reads a sequence of (length, bytes) that begins at this position of the payload. */
+    static BodyReader bodiesFrom(int start) {
+        return (payload, slot) -> {
+            int at = start;
+            for (int i = 0; i < slot; i++) {
+                at += 4 + payload.intAt(at);
+            }
+            return new ByteSource.Range(at + 4, at + 4 + payload.intAt(at));
+        };
+    }
+
+    /** Runs a task as a background thread would: an OutOfMemoryError ends only the task. */
+    static void runAsBackgroundTask(Runnable task) {
+        try {
+            task.run();
+        } catch (OutOfMemoryError e) {
+            assertThat(e).hasMessageContaining("direct buffer memory");
+        }
+    }
+
+    static LogFixture open(DiskDirectory disk) {
+        return new LogFixture(disk, SMALL, BODIES);
+    }
+
+    static LogFixture open(DiskDirectory disk, LogOptions options) {
+        return new LogFixture(disk, options, BODIES);
+    }
+
+    static LogFixture open(DiskDirectory disk, LogOptions options, BodyReader bodies) {
+        return new LogFixture(disk, options, bodies);
+    }
+
+    static SimulatedDisk newDisk() {
+        return new SimulatedDisk();
+    }
+
+    static Entry entry(long index, long term, int bytes) {
+        byte[] payload = new byte[bytes];
+        Arrays.fill(payload, (byte) (index * 31 + term * 7 + 1));
+        return new Entry(index, term, index % 5 == 0, 1000 + index, payload);
+    }
+
+    static List<Entry> entries(long from, long to, long term, int bytes) {
+        List<Entry> entries = new ArrayList<>();
+        for (long i = from; i <= to; i++) {
+            entries.add(entry(i, term, bytes));
+        }
+        return entries;
+    }
+
+    /** Returns all entries of the log, read one by one. */
+    List<Entry> all() {
+        List<Entry> all = new ArrayList<>();
+        for (long i = log.firstIndex(); i <= log.lastIndex(); i++) {
+            all.add(log.entry(i));
+        }
+        return all;
+    }
+
+    static boolean same(Entry a, Entry b) {
+        return a.index() == b.index()
+                && a.term() == b.term()
+                && a.internal() == b.internal()
+                && a.time() == b.time()
+                && Arrays.equals(a.payload(), b.payload());
+    }
+
+    @Override
+    public void close() {
+        log.close();
+        directory.close();
+    }
+}

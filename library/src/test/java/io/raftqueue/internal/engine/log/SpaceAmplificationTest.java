@@ -1,0 +1,305 @@
+package io.raftqueue.internal.engine.log;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * The log's disk usage is proportional to the backlog for any workload. All sizes are scaled to 1/256: segments of 64
+ * KiB for 16 MiB, documents of 4 KiB for 1 MiB.
+ */
+@Tag("campaign")
+class SpaceAmplificationTest {
+    private static final int SEGMENT = 64 << 10;
+    private static final LogOptions OPTIONS = LogFixture.SMALL.withSegmentBytes(SEGMENT);
+
+    private static LogQueueModel open(SimulatedDisk disk, LogOptions options) {
+        return new LogQueueModel(LogFixture.open(disk, options, LogQueueModel.BODIES).log);
+    }
+
+    /** Runs the reclamation that a node runs every three seconds. */
+    private static void reclaim(LogQueueModel model, int times) {
+        for (int i = 0; i < times; i++) {
+            if (model.log.snapshotWouldFreeSpace()) {
+                model.snapshot();
+            }
+            model.log.reclaim();
+        }
+    }
+
+    private static void sendAndTake(LogQueueModel model, int documents) {
+        for (int i = 0; i < documents; i++) {
+            model.send(1, 1, 4 << 10);
+            model.take(1, 1);
+        }
+    }
+
+    @Test
+    void anEmptyQueueDoesNotFillTheDisk() {
+        SimulatedDisk disk = new SimulatedDisk().capacity(20 << 20);
+        LogQueueModel model =
+                open(disk, LogOptions.defaults().withSegmentBytes(SEGMENT).withWatermark(1 << 20, 0.05));
+        for (int i = 0; i < 200; i++) {
+            for (int batch = 0; batch < 10; batch++) {
+                model.send(1, 1, 60 << 10);
+                model.take(1, 1);
+            }
+            model.snapshot();
+            model.log.reclaim();
+            assertThat(model.log.disk().belowWatermark())
+                    .as("sends are rejected")
+                    .isFalse();
+        }
+    }
+
+    @Test
+    void takenMessagesAreReclaimedImmediatelyWhenSpaceIsLow() {
+        SimulatedDisk disk = new SimulatedDisk().capacity(20 * SEGMENT);
+        LogQueueModel model =
+                open(disk, LogOptions.defaults().withSegmentBytes(SEGMENT).withWatermark(2 * SEGMENT, 0.5));
+        for (int i = 0; i < 50; i++) {
+            for (int batch = 0; batch < 7; batch++) {
+                model.send(1, 1, 60 << 10);
+                model.take(1, 1);
+            }
+            model.snapshot();
+            model.log.reclaim();
+            assertThat(model.log.disk().belowWatermark())
+                    .as("sends are rejected in round " + i)
+                    .isFalse();
+        }
+    }
+
+    @Test
+    void messagesBeingReadAreRetainedWhenSpaceIsLow() {
+        SimulatedDisk disk = new SimulatedDisk().capacity(30 * SEGMENT);
+        LogQueueModel model =
+                open(disk, LogOptions.defaults().withSegmentBytes(SEGMENT).withWatermark(2 * SEGMENT, 0.5));
+        model.send(1, 3, 20 << 10);
+        model.take(1, 3);
+        Set<MessageRange> unread = new HashSet<>(Set.of(new MessageRange(1, 2, 1)));
+        for (int i = 0; i < 20; i++) {
+            sendAndTake(model, 20);
+            model.snapshot();
+            model.log.reclaim(unread);
+            assertThat(model.log.body(1, 2)).isEqualTo(LogQueueModel.body(1, 2, 20 << 10));
+        }
+        assertThat(model.log.body(1, 1)).isNull();
+        assertThat(model.log.body(1, 3)).isNull();
+        unread.clear();
+        model.log.reclaim(unread);
+        assertThat(model.log.body(1, 2)).isNull();
+    }
+
+    @Test
+    void logIsRetainedForLaggingMember() {
+        LogQueueModel model = open(new SimulatedDisk(), OPTIONS.withRetainedBytes(40 * SEGMENT));
+        sendAndTake(model, 100);
+        long lastHeld = model.log.lastIndex();
+        model.log.retainFrom(lastHeld + 1);
+        sendAndTake(model, 400);
+        model.snapshot();
+        reclaim(model, 5);
+        assertThat(model.log.firstIndex()).isBetween(2L, lastHeld + 1);
+
+        sendAndTake(model, 1_000);
+        model.snapshot();
+        reclaim(model, 5);
+        assertThat(model.log.firstIndex())
+                .as("the member was down for too long")
+                .isGreaterThan(lastHeld + 1);
+        assertThat(model.log.sizeInBytes()).isBetween(35L * SEGMENT, 45L * SEGMENT);
+
+        model.log.retainFrom(model.log.lastIndex() + 1);
+        reclaim(model, 5);
+        assertThat(model.log.sizeInBytes()).as("the member has caught up").isLessThan(5 * SEGMENT);
+    }
+
+    @Test
+    void retentionForLaggingMemberDoesNotFillTheDisk() {
+        SimulatedDisk disk = new SimulatedDisk().capacity(100 * SEGMENT);
+        LogQueueModel model =
+                open(disk, LogOptions.defaults().withSegmentBytes(SEGMENT).withWatermark(10 * SEGMENT, 0.5));
+        model.log.retainFrom(1);
+        for (int i = 0; i < 100; i++) {
+            sendAndTake(model, 50);
+            model.snapshot();
+            model.log.reclaim();
+            assertThat(model.log.disk().belowWatermark()).isFalse();
+        }
+        assertThat(model.log.sizeInBytes()).isGreaterThan(20 * SEGMENT);
+
+        for (int i = 0; i < 40; i++) {
+            model.send(2, 1, 40 << 10);
+        }
+        model.snapshot();
+        reclaim(model, 5);
+        assertThat(model.log.disk().belowWatermark()).isFalse();
+    }
+
+    /** Each document is taken immediately, while a small message about it stays queued. */
+    @Test
+    void smallMessagesDoNotPinLargeNeighbors() {
+        LogQueueModel model = open(new SimulatedDisk(), OPTIONS);
+        for (int i = 0; i < 2_000; i++) {
+            sendAndTake(model, 1);
+            model.send(2, 1, 20);
+        }
+        reclaim(model, 50);
+        assertThat(model.waiting()).isEqualTo(2_000);
+        assertThat(model.log.sizeInBytes()).isLessThan(5 * SEGMENT);
+        model.checkBodies("compacted");
+    }
+
+    /** A long backlog is drained one by one, while an occasional message goes to a queue without consumers. */
+    @Test
+    void messageDoesNotPinSurroundingTakes() {
+        LogQueueModel model = open(new SimulatedDisk(), OPTIONS);
+        model.send(1, 50_000, 1);
+        for (int i = 0; i < 50_000; i++) {
+            if (i % 20 == 0) {
+                model.send(2, 1, 20);
+            }
+            model.take(1, 1);
+        }
+        reclaim(model, 100);
+        assertThat(model.waiting()).isEqualTo(2_500);
+        assertThat(model.log.sizeInBytes()).isLessThan(8 * SEGMENT);
+    }
+
+    /** The large messages of a backlog are taken long after each file was found too full to compact. */
+    @Test
+    void fileIsReexaminedAfterItsMessagesAreTaken() {
+        LogQueueModel model = open(new SimulatedDisk(), OPTIONS);
+        for (int i = 0; i < 400; i++) {
+            model.send(1, 1, 4 << 10);
+            for (int note = 0; note < 9; note++) {
+                model.send(2, 1, 20);
+            }
+        }
+        model.snapshot();
+        reclaim(model, 50);
+        assertThat(model.log.sizeInBytes()).isGreaterThan(24 * SEGMENT);
+
+        model.take(1, 400);
+        reclaim(model, 200);
+        assertThat(model.waiting()).isEqualTo(3_600);
+        assertThat(model.log.sizeInBytes()).isLessThan(8 * SEGMENT);
+        model.checkBodies("compacted");
+    }
+
+    /** Steady traffic, with an occasional small message for a queue that is rarely consumed. */
+    @Test
+    void compactedFileCountStaysBounded() {
+        SimulatedDisk disk = new SimulatedDisk();
+        LogFixture f = LogFixture.open(disk, LogFixture.SMALL, LogQueueModel.BODIES);
+        LogQueueModel model = new LogQueueModel(f.log);
+        for (int i = 0; i < 1_000; i++) {
+            model.send(2, 1, 20);
+            for (int k = 0; k < 10; k++) {
+                model.send(1, 1, 400);
+            }
+            model.take(1, 10);
+            model.snapshot();
+            f.log.reclaim();
+        }
+        assertThat(disk.list()).filteredOn(name -> name.startsWith("carried-")).hasSizeLessThan(20);
+        model.checkBodies("joined");
+        f.close();
+        try (LogFixture after = LogFixture.open(disk.killed(), LogFixture.SMALL, LogQueueModel.BODIES)) {
+            new LogQueueModel(after.log).checkBodies("merged, after a restart");
+        }
+    }
+
+    /** One send and one take every three seconds. */
+    @Test
+    void anIdleNodeWritesNoSnapshotsThatFreeNothing() {
+        LogQueueModel model = open(new SimulatedDisk(), OPTIONS);
+        sendAndTake(model, 200);
+        reclaim(model, 5);
+        int snapshots = 0;
+        for (int i = 0; i < 400; i++) {
+            model.send(1, 1, 100);
+            model.take(1, 1);
+            if (model.log.snapshotWouldFreeSpace()) {
+                model.snapshot();
+                snapshots++;
+            }
+            model.log.reclaim();
+        }
+        assertThat(snapshots).isLessThan(5);
+        assertThat(model.log.sizeInBytes()).isLessThan(5 * SEGMENT);
+    }
+
+    /** A thousand queues, 10 GB in real sizes; nothing is taken. */
+    @Test
+    void reclaimIsCheapWhenNothingCanBeFreed() {
+        LogQueueModel model = open(new SimulatedDisk(), OPTIONS);
+        Random random = new Random(1);
+        while (model.log.sizeInBytes() < 300L * SEGMENT) {
+            model.send(1 + random.nextInt(1_000), 1, 200);
+        }
+        model.snapshot();
+        reclaim(model, 100);
+        long best = Long.MAX_VALUE;
+        for (int i = 0; i < 10; i++) {
+            long start = System.nanoTime();
+            model.log.reclaim();
+            best = Math.min(best, System.nanoTime() - start);
+        }
+        assertThat(best).isLessThan(TimeUnit.MILLISECONDS.toNanos(50));
+    }
+
+    /** The transfer takes hours, and all messages sent meanwhile are taken. */
+    @Test
+    void slowTransferPinsOnlyItsOwnMessages() {
+        LogQueueModel model = open(new SimulatedDisk(), OPTIONS);
+        for (int i = 0; i < 100; i++) {
+            model.send(1, 1, 4 << 10);
+        }
+        model.snapshot();
+        try (OutgoingSnapshot source = model.log.openSnapshotSource(snapshot -> List.of())) {
+            byte[] before = source.read(0, Integer.MAX_VALUE);
+            for (int i = 0; i < 50; i++) {
+                sendAndTake(model, 50);
+                reclaim(model, 1);
+            }
+            reclaim(model, 5);
+            assertThat(model.log.sizeInBytes())
+                    .as("100 documents that wait, and 100 that are read")
+                    .isLessThan(17 * SEGMENT);
+            assertThat(source.read(0, Integer.MAX_VALUE)).isEqualTo(before);
+        }
+        model.take(1, 100);
+        reclaim(model, 5);
+        assertThat(model.log.sizeInBytes()).isLessThan(3 * SEGMENT);
+    }
+
+    @Test
+    void transferIsAbortedWhenItsMessagesFillTheDisk() {
+        SimulatedDisk disk = new SimulatedDisk().capacity(40 * SEGMENT);
+        LogQueueModel model =
+                open(disk, LogOptions.defaults().withSegmentBytes(SEGMENT).withWatermark(10 * SEGMENT, 0.5));
+        for (int i = 0; i < 400; i++) {
+            model.send(1, 1, 4 << 10);
+        }
+        model.snapshot();
+        try (OutgoingSnapshot source = model.log.openSnapshotSource(snapshot -> List.of())) {
+            assertThat(source.read(0, 1 << 10)).hasSize(1 << 10);
+            model.take(1, 400);
+            for (int i = 0; i < 10; i++) {
+                sendAndTake(model, 20);
+                reclaim(model, 1);
+            }
+            assertThat(model.log.disk().belowWatermark()).isFalse();
+            assertThat(source.read(1 << 10, 1 << 10)).isEmpty();
+        }
+    }
+}

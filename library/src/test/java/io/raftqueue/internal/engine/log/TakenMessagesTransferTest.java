@@ -1,0 +1,243 @@
+package io.raftqueue.internal.engine.log;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.internal.engine.log.SnapshotFile.LiveQueue;
+import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
+import java.io.ByteArrayOutputStream;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * A snapshot transfer includes messages taken before it, if the leader still has them, for consumers that have not read
+ * them yet.
+ */
+@Tag("deterministic")
+class TakenMessagesTransferTest {
+    private static LogFixture open(SimulatedDisk disk) {
+        return LogFixture.open(disk, LogFixture.SMALL, LogQueueModel.BODIES);
+    }
+
+    /**
+     * Returns a leader on which 10 of 30 messages of queue 1 and all 8 of queue 2 are taken, and queue 3 is deleted.
+     */
+    private static LogQueueModel leader() {
+        LogQueueModel model = new LogQueueModel(open(new SimulatedDisk()).log);
+        model.log.saveTermAndVote(4, null);
+        for (int i = 0; i < 10; i++) {
+            model.send(1, 3, 300);
+        }
+        model.send(2, 8, 100);
+        model.send(3, 4, 100);
+        model.take(1, 10);
+        model.take(2, 8);
+        model.take(3, 2);
+        model.drop(3);
+        model.snapshot();
+        return model;
+    }
+
+    private static final List<MessageRange> WANTED = List.of(
+            new MessageRange(1, 7, 2),
+            new MessageRange(1, 2, 2),
+            new MessageRange(1, 4, 1), // adjacent to the previous range
+            new MessageRange(2, 1, 8),
+            new MessageRange(3, 1, 2), // was dropped
+            new MessageRange(9, 1, 5)); // never existed
+
+    private static byte[] stream(SegmentedLog leader, List<MessageRange> wanted) {
+        ByteArrayOutputStream all = new ByteArrayOutputStream();
+        try (OutgoingSnapshot source = leader.openSnapshotSource(snapshot -> wanted)) {
+            for (byte[] chunk = source.read(0, 1000); chunk.length > 0; chunk = source.read(all.size(), 1000)) {
+                all.writeBytes(chunk);
+            }
+        }
+        return all.toByteArray();
+    }
+
+    private static IncomingSnapshot received(SegmentedLog log, byte[] stream, int chunkBytes) {
+        IncomingSnapshot receiver = log.receiveSnapshot();
+        for (int at = 0; at < stream.length; at += chunkBytes) {
+            receiver.write(at, Arrays.copyOfRange(stream, at, Math.min(stream.length, at + chunkBytes)));
+        }
+        return receiver;
+    }
+
+    private static void installed(SegmentedLog log, byte[] stream) {
+        IncomingSnapshot receiver = received(log, stream, stream.length);
+        assertThat(receiver.complete()).isTrue();
+        assertThat(receiver.install()).isNotNull();
+    }
+
+    /** Returns the readable ids below the head, and verifies their bodies. */
+    private static List<Long> readable(SegmentedLog log, long queue, long head) {
+        List<Long> readable = new ArrayList<>();
+        for (long id = 0; id < head; id++) {
+            byte[] body = log.body(queue, id);
+            if (body != null) {
+                assertThat(body).isEqualTo(LogQueueModel.body(queue, id, body.length));
+                readable.add(id);
+            }
+            assertThat(log.holds(new MessageRange(queue, id, 1))).isEqualTo(body != null);
+        }
+        return readable;
+    }
+
+    @Test
+    void onlyRequestedMessagesBelowHeadAreReadable() {
+        LogQueueModel leader = leader();
+        byte[] stream = stream(leader.log, WANTED);
+        for (int chunkBytes : new int[] {1, 77, stream.length}) {
+            LogFixture f = open(new SimulatedDisk());
+            received(f.log, stream, chunkBytes).install();
+            LogQueueModel follower = new LogQueueModel(f.log);
+            assertThat(LogQueueModel.encode(follower.queues)).isEqualTo(LogQueueModel.encode(leader.queues));
+            follower.checkBodies("waiting messages");
+            assertThat(readable(f.log, 1, 11)).containsExactly(2L, 3L, 4L, 7L, 8L);
+            assertThat(readable(f.log, 2, 9)).hasSize(8);
+            assertThat(readable(f.log, 3, 5)).isEmpty();
+            assertThat(f.log.holds(new MessageRange(1, 2, 3))).isTrue();
+            assertThat(f.log.holds(new MessageRange(1, 2, 4))).isFalse();
+            assertThat(f.log.holds(new MessageRange(1, 8, 3))).isFalse();
+        }
+    }
+
+    @Test
+    void countersExcludeTakenMessages() {
+        LogQueueModel leader = new LogQueueModel(open(new SimulatedDisk()).log);
+        for (int i = 0; i < 40; i++) {
+            leader.send(1, 50, 10);
+        }
+        leader.take(1, 1900);
+        leader.snapshot();
+        List<LogFixture> both = List.of(open(new SimulatedDisk()), open(new SimulatedDisk()));
+        installed(both.get(0).log, stream(leader.log, List.of()));
+        installed(both.get(1).log, stream(leader.log, List.of(new MessageRange(1, 1, 1))));
+        for (LogFixture f : both) {
+            LogQueueModel follower = new LogQueueModel(f.log);
+            follower.send(2, 1, 10_000); // so that there is another file
+            assertThat(f.log.snapshotWouldFreeSpace()).isFalse();
+            long withoutRemovals = f.log.bytesAwaitingSnapshot();
+            follower.take(1, 12);
+            assertThat(f.log.bytesAwaitingSnapshot())
+                    .as("the installed file counts only now, when a message has left it")
+                    .isGreaterThan(withoutRemovals);
+            assertThat(follower.draft().live()).containsExactly(new LiveQueue(1, 1913, 2001), new LiveQueue(2, 1, 2));
+        }
+    }
+
+    @Test
+    void secondReclaimReleasesTakenMessagesAndTheirFile() {
+        LogQueueModel leader = leader();
+        leader.take(1, 20);
+        leader.snapshot();
+        SimulatedDisk disk = new SimulatedDisk();
+        LogFixture f = open(disk);
+        installed(f.log, stream(leader.log, List.of(new MessageRange(1, 5, 3), new MessageRange(2, 1, 8))));
+        f.log.reclaim();
+        assertThat(readable(f.log, 1, 31)).containsExactly(5L, 6L, 7L);
+        assertThat(readable(f.log, 2, 9)).hasSize(8);
+        f.log.reclaim();
+        assertThat(readable(f.log, 1, 31)).isEmpty();
+        assertThat(readable(f.log, 2, 9)).isEmpty();
+        assertThat(disk.list()).noneMatch(name -> name.startsWith("carried-"));
+    }
+
+    /** Otherwise the first reclaim would delete them with the file that they arrived in. */
+    @Test
+    void takenMessagesSurviveCompaction() {
+        LogQueueModel leader = leader();
+        SimulatedDisk disk = new SimulatedDisk();
+        LogFixture f = open(disk);
+        installed(f.log, stream(leader.log, List.of(new MessageRange(1, 2, 1))));
+        LogQueueModel follower = new LogQueueModel(f.log);
+        List<String> before =
+                disk.list().stream().filter(n -> n.startsWith("carried-")).toList();
+        follower.take(1, 19);
+        follower.snapshot();
+        f.log.reclaim();
+        assertThat(readable(f.log, 1, 11)).containsExactly(2L);
+        f.log.reclaim();
+        f.log.reclaim();
+        assertThat(disk.list()).as("it was emptied").doesNotContainAnyElementsOf(before);
+        assertThat(readable(f.log, 1, 11)).isEmpty();
+        follower.checkBodies("the last one");
+    }
+
+    @Test
+    void restartDropsOnlyTakenMessages() {
+        LogQueueModel leader = leader();
+        byte[] stream = stream(leader.log, WANTED);
+        SimulatedDisk disk = new SimulatedDisk();
+        installed(open(disk).log, stream);
+        LogFixture again = open(disk.crash(n -> false));
+        LogQueueModel follower = new LogQueueModel(again.log);
+        assertThat(LogQueueModel.encode(follower.queues)).isEqualTo(LogQueueModel.encode(leader.queues));
+        follower.checkBodies("restarted");
+        assertThat(readable(again.log, 1, 11)).isEmpty();
+        follower.take(1, 20);
+        follower.snapshot();
+        for (int i = 0; i < 3; i++) {
+            again.log.reclaim();
+        }
+        assertThat(((SimulatedDisk) again.disk).list()).noneMatch(name -> name.startsWith("carried-"));
+    }
+
+    @Test
+    void messagesReclaimedByLeaderAreOmitted() {
+        LogQueueModel leader = leader();
+        leader.log.reclaim();
+        leader.log.reclaim();
+        assertThat(readable(leader.log, 1, 11)).as("forgotten").isEmpty();
+        assertThat(stream(leader.log, WANTED)).isEqualTo(stream(leader.log, List.of()));
+    }
+
+    /** The forwarding member's copy has gaps. */
+    @Test
+    void receiverForwardsTakenMessages() {
+        LogQueueModel leader = leader();
+        LogFixture second = open(new SimulatedDisk());
+        installed(second.log, stream(leader.log, WANTED));
+        LogFixture third = open(new SimulatedDisk());
+        installed(third.log, stream(second.log, List.of(new MessageRange(1, 1, 10), new MessageRange(2, 3, 1))));
+        assertThat(readable(third.log, 1, 11)).containsExactly(2L, 3L, 4L, 7L, 8L);
+        assertThat(readable(third.log, 2, 9)).containsExactly(3L);
+        new LogQueueModel(third.log).checkBodies("third");
+    }
+
+    /** A range may extend into the waiting messages or overlap another range. */
+    @Test
+    void noMessageIsSentTwice() {
+        LogQueueModel leader = leader();
+        byte[] once = stream(leader.log, List.of(new MessageRange(1, 4, 7)));
+        byte[] requested = stream(
+                leader.log, List.of(new MessageRange(1, 6, 20), new MessageRange(1, 4, 4), new MessageRange(1, 5, 1)));
+        assertThat(requested).isEqualTo(once);
+    }
+
+    @Test
+    void theStreamIsTheSameFromEveryOffset() {
+        LogQueueModel leader = leader();
+        byte[] stream = stream(leader.log, WANTED);
+        Random random = new Random(3);
+        try (OutgoingSnapshot source = leader.log.openSnapshotSource(snapshot -> WANTED)) {
+            for (int offset = 0; offset <= stream.length; offset++) {
+                int bytes = 1 + random.nextInt(2000);
+                assertThat(source.read(offset, bytes))
+                        .isEqualTo(Arrays.copyOfRange(stream, offset, Math.min(stream.length, offset + bytes)));
+                int before = random.nextInt(offset + 1);
+                assertThat(source.read(before, 1)[0]).isEqualTo(stream[before]);
+            }
+            leader.take(1, 20);
+            leader.drop(2);
+            leader.snapshot();
+            leader.log.reclaim();
+            leader.log.reclaim();
+            assertThat(source.read(0, stream.length + 1)).as("while it is open").isEqualTo(stream);
+        }
+    }
+}

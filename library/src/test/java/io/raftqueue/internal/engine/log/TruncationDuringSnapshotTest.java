@@ -1,0 +1,81 @@
+package io.raftqueue.internal.engine.log;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** A new leader truncates the log while another thread writes a snapshot or reclaims space. */
+@Timeout(60)
+class TruncationDuringSnapshotTest {
+    private final SimulatedDisk disk = new SimulatedDisk();
+    private final SlowDisk slow = new SlowDisk(disk);
+    private final LogFixture f = LogFixture.open(slow, LogFixture.SMALL, LogQueueModel.BODIES);
+    private final LogQueueModel model = new LogQueueModel(f.log);
+
+    private int segments() {
+        return (int) disk.list().stream()
+                .filter(name -> name.startsWith("log-") && name.endsWith(".seg"))
+                .count();
+    }
+
+    private void appendUncommitted(int entries) {
+        long first = f.log.lastIndex() + 1;
+        f.log.append(LogFixture.entries(first, first + entries - 1, 1, 500));
+    }
+
+    private void assertSurvivesPowerCut() {
+        f.log.sync();
+        try (LogFixture after = LogFixture.open(disk.crash(n -> false), LogFixture.SMALL, LogQueueModel.BODIES)) {
+            assertThat(after.log.lastIndex()).isEqualTo(f.log.lastIndex());
+            LogQueueModel found = new LogQueueModel(after.log);
+            assertThat(LogQueueModel.encode(found.queues)).isEqualTo(LogQueueModel.encode(model.queues));
+            found.checkBodies("after a power cut");
+        }
+    }
+
+    /** The truncation makes a full segment the active one again, so it must not get a summary. */
+    @Test
+    void entriesAppendedAfterTruncationAreNotOmittedFromSummary() {
+        while (segments() < 4) {
+            model.send(1, 1, 300);
+        }
+        SnapshotDraft draft = model.draft();
+        appendUncommitted(12);
+        CountDownLatch resume = new CountDownLatch(1);
+        CompletableFuture<Void> stalled = new CompletableFuture<>();
+        slow.before(operation -> operation.matches("create log-.*idx.tmp"), () -> {
+            stalled.complete(null);
+            ConcurrentSyncTest.awaitQuietly(resume);
+        });
+        CompletableFuture<Void> snapshot = ConcurrentSyncTest.inNewThread(() -> f.log.publish(draft));
+        stalled.join();
+
+        f.log.truncateFrom(model.applied + 1);
+        resume.countDown();
+        snapshot.join();
+        model.send(1, 1, 300);
+
+        assertSurvivesPowerCut();
+    }
+
+    /** The snapshot's last entry ends a segment that is not needed until a truncation makes it the log's tail again. */
+    @Test
+    void logEndsAtSnapshotAfterReclaimAndTruncation() {
+        model.send(1, 7, 500);
+        model.take(1, 7);
+        appendUncommitted(1); // does not fit into the same segment
+        model.snapshot();
+        for (int i = 0; i < 3; i++) {
+            f.log.reclaim();
+        }
+
+        f.log.truncateFrom(model.applied + 1);
+        f.log.reclaim();
+
+        assertSurvivesPowerCut();
+    }
+}

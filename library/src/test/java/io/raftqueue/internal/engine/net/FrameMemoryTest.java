@@ -1,0 +1,53 @@
+package io.raftqueue.internal.engine.net;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import java.io.IOException;
+import java.util.concurrent.FutureTask;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Frames that are announced but never arrive use a bounded amount of memory. */
+@Timeout(180)
+public class FrameMemoryTest {
+    private static final int MEBI = 1 << 20;
+    private final FrameMemory memory = new FrameMemory(10 * MEBI, 8 * MEBI);
+
+    @Test
+    void nonMembersAndMembersHaveSeparateBudgets() throws Exception {
+        for (int i = 0; i < 8; i++) {
+            memory.acquire(MEBI, false);
+        }
+        assertThatThrownBy(() -> memory.acquire(MEBI, false)).isInstanceOf(IOException.class);
+        memory.release(MEBI, false);
+        memory.acquire(MEBI, false);
+        memory.acquire(5 * MEBI, true);
+        memory.acquire(5 * MEBI, true);
+        var next = new FutureTask<>(() -> {
+            memory.acquire(MEBI, true);
+            return true;
+        });
+        var reader = new Thread(next);
+        reader.start();
+        await().until(() -> reader.getState() == Thread.State.WAITING);
+        memory.release(5 * MEBI, true);
+        assertThat(next.get()).isTrue();
+    }
+
+    @Test
+    void framesBeyondTheLimitAreReadOneAtATimeAndBlockNoOthers() throws Exception {
+        memory.acquire(20 * MEBI, true);
+        memory.acquire(5 * MEBI, true);
+        var next = new FutureTask<>(() -> {
+            memory.acquire(6 * MEBI, true);
+            return true;
+        });
+        var reader = new Thread(next);
+        reader.start();
+        await().until(() -> reader.getState() == Thread.State.WAITING);
+        memory.release(20 * MEBI, true);
+        assertThat(next.get()).isTrue();
+    }
+}

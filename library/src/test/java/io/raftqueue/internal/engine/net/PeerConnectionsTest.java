@@ -1,0 +1,335 @@
+package io.raftqueue.internal.engine.net;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.Transport;
+import io.raftqueue.internal.base.text.HostPort;
+import io.raftqueue.internal.base.wire.ByteParts;
+import io.raftqueue.internal.engine.replica.LoggedLines;
+import io.raftqueue.internal.model.command.CommandCodec;
+import io.raftqueue.simulation.FreePorts;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Peer connections under stress: thread exhaustion, a blocked reader, and many non-members. */
+@Timeout(180)
+class PeerConnectionsTest {
+    /** An address at which nothing listens. */
+    private static final String NOBODY = "localhost:" + FreePorts.one();
+
+    private static final long MEMBER = 77;
+
+    private final Map<HostPort, Long> processIds = new ConcurrentHashMap<>();
+    private final AtomicInteger received = new AtomicInteger();
+    private final List<Long> greeted = new CopyOnWriteArrayList<>();
+    private final AtomicInteger failedThreadStarts = new AtomicInteger();
+    private volatile CompletableFuture<Void> disk = CompletableFuture.completedFuture(null);
+    private final AtomicInteger threadStartsToFail = new AtomicInteger();
+    private PeerConnections connections;
+    private PeerPort.Listener listener;
+    private int port;
+
+    @BeforeEach
+    void open() throws Exception {
+        listener = new PeerPort.Listener() {
+            @Override
+            public void onGreeting(HostPort source, long start) {
+                greeted.add(start);
+                processIds.put(source, start);
+            }
+
+            @Override
+            public void onFrame(HostPort source, ByteBuffer frame, boolean inline) {
+                received.incrementAndGet();
+                if (frame.remaining() > 1) {
+                    disk.join();
+                }
+            }
+
+            @Override
+            public boolean isMember(HostPort source) {
+                return processIds.getOrDefault(source, 0L) == MEMBER;
+            }
+
+            @Override
+            public void onClosed(HostPort source) {}
+        };
+        port = FreePorts.one();
+        Consumer<Thread> starter = this::start;
+        connections = new PeerConnections(
+                Transport.DIRECT, new HostPort("localhost", port), false, 1, null, listener, starter);
+        connections.listen();
+        connections.open();
+    }
+
+    @AfterEach
+    void close() {
+        connections.close();
+    }
+
+    private void start(Thread thread) {
+        if (threadStartsToFail.getAndUpdate(left -> Math.max(0, left - 1)) > 0) {
+            failedThreadStarts.incrementAndGet();
+            throw new OutOfMemoryError("unable to create native thread");
+        }
+        thread.start();
+    }
+
+    private Socket dial(long start) throws IOException {
+        Socket socket = new Socket(InetAddress.getLoopbackAddress(), port);
+        socket.getOutputStream().write(Frames.greeting(Transport.DIRECT, start));
+        return socket;
+    }
+
+    @Test
+    void reconnectSucceedsOnceThreadsAreAvailable() throws IOException {
+        threadStartsToFail.set(1);
+        try (Socket refused = dial(1)) {
+            await().until(() -> failedThreadStarts.get() == 1);
+            try (Socket accepted = dial(2)) {
+                await().until(() -> greeted.equals(List.of(2L)));
+                assertThat(accepted.isConnected()).isTrue();
+                refused.setSoTimeout(60_000);
+                assertThat(ended(refused)).isTrue();
+            }
+        }
+    }
+
+    @Test
+    void connectionIdleForAMinuteIsClosed() throws IOException {
+        int other = FreePorts.one();
+        var peers = new PeerPort(
+                Transport.DIRECT, new InetSocketAddress("localhost", other), null, listener, Thread::start);
+        peers.open();
+        try (var silent = new Socket("localhost", other)) {
+            long before = System.nanoTime();
+            silent.getOutputStream().write(Frames.greeting(Transport.DIRECT, MEMBER));
+            await().until(() -> greeted.contains(MEMBER));
+            peers.closeIdle(before + TimeUnit.SECONDS.toNanos(59));
+            silent.getOutputStream().write(frame());
+            await().until(() -> received.get() == 1);
+
+            peers.closeIdle(System.nanoTime() + TimeUnit.SECONDS.toNanos(61));
+
+            assertThat(silent.getInputStream().readAllBytes())
+                    .as("only keepalives")
+                    .containsOnly(CommandCodec.LEVEL);
+        } finally {
+            peers.close();
+        }
+    }
+
+    /**
+     * Without keepalives, the sender would consider the connection dead after three seconds, and lose the data in it. A
+     * reader blocks when it runs a batch inline, and when the Raft thread applies backpressure.
+     */
+    @Test
+    void keepAlivesContinueWhileReaderIsBlocked() throws IOException {
+        disk = new CompletableFuture<>();
+        try (Socket small = dial(MEMBER);
+                Socket large = dial(MEMBER)) {
+            for (Socket member : List.of(small, large)) {
+                member.setSoTimeout(10_000);
+                assertThat(member.getInputStream().read()).isEqualTo(CommandCodec.LEVEL);
+                member.getOutputStream().write(frame(1));
+                member.getOutputStream().write(frame(member == small ? 2 : FrameMemory.MAX_UNCOUNTED_BYTES + 1));
+            }
+
+            assertThat(small.getInputStream().read()).isEqualTo(CommandCodec.LEVEL);
+            assertThat(large.getInputStream().read()).isEqualTo(CommandCodec.LEVEL);
+        } finally {
+            disk.complete(null);
+        }
+    }
+
+    @Test
+    void closedPortCanBeReboundImmediately() throws IOException {
+        var at = new InetSocketAddress("localhost", FreePorts.one());
+        for (int i = 0; i < 100; i++) {
+            var peers = new PeerPort(Transport.DIRECT, at, null, listener, Thread::start);
+            peers.open();
+            try (var member = new Socket(at.getAddress(), at.getPort())) {
+                member.getOutputStream().write(Frames.greeting(Transport.DIRECT, MEMBER));
+                assertThat(member.getInputStream().read()).isEqualTo(CommandCodec.LEVEL);
+            } finally {
+                peers.close();
+            }
+        }
+    }
+
+    private static byte[] frame() {
+        ByteBuffer frame = ByteBuffer.allocate(Frames.HEADER + 1);
+        Frames.writeHeader(frame, ByteParts.of(new byte[1]));
+        return frame.array();
+    }
+
+    private static boolean ended(Socket socket) throws IOException {
+        try {
+            return socket.getInputStream().read() < 0;
+        } catch (java.net.SocketException reset) {
+            return true;
+        }
+    }
+
+    @Test
+    void failedThreadStartDropsOnlyThatFrame() throws IOException {
+        try (ServerSocket member = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
+            String to = "localhost:" + member.getLocalPort();
+            threadStartsToFail.set(1);
+            connections.send(to, null, ByteParts.of("lost".getBytes(UTF_8)), false);
+            connections.send(to, null, ByteParts.of("sent".getBytes(UTF_8)), false);
+            try (Socket socket = member.accept()) {
+                var in = new DataInputStream(socket.getInputStream());
+                Frames.readGreeting(Transport.DIRECT, in);
+                assertThat(new String(FramesTest.read(in), UTF_8)).isEqualTo("sent");
+            }
+        }
+    }
+
+    /** Heartbeats are sent many times a second, and connections arrive all the time. */
+    @Test
+    void threadExhaustionDoesNotFloodLog() throws IOException {
+        threadStartsToFail.set(Integer.MAX_VALUE);
+        try (var sending = new LoggedLines(PeerConnections.class);
+                var accepting = new LoggedLines(PeerPort.class)) {
+            for (int i = 0; i < 100; i++) {
+                connections.send(NOBODY, null, ByteParts.of("lost".getBytes(UTF_8)), false);
+            }
+            failedThreadStarts.set(0);
+            for (int i = 1; i <= 3; i++) {
+                int refused = i;
+                dial(i).close();
+                await().until(() -> failedThreadStarts.get() == refused);
+            }
+            assertThat(sending.drain()).singleElement().asString().contains("nothing can be sent to " + NOBODY);
+            assertThat(accepting.drain()).singleElement().asString().contains("cannot accept a connection");
+        }
+    }
+
+    /** Otherwise the first message after an idle minute would wait for a reconnect. */
+    @Test
+    void presenceKeepsBulkConnectionOpen() throws IOException {
+        try (ServerSocket member = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
+            member.setSoTimeout(60_000);
+            String to = "localhost:" + member.getLocalPort();
+            connections.send(to, null, ByteParts.of("data".getBytes(UTF_8)), true);
+            try (Socket data = member.accept()) {
+                var dataIn = new DataInputStream(data.getInputStream());
+                Frames.readGreeting(Transport.DIRECT, dataIn);
+                assertThat(new String(FramesTest.read(dataIn), UTF_8)).isEqualTo("data");
+                connections.sendPresence(to, null, ByteParts.of("up".getBytes(UTF_8)));
+                try (Socket other = member.accept()) {
+                    var otherIn = new DataInputStream(other.getInputStream());
+                    Frames.readGreeting(Transport.DIRECT, otherIn);
+                    assertThat(new String(FramesTest.read(otherIn), UTF_8)).isEqualTo("up");
+                    assertThat(new String(FramesTest.read(dataIn), UTF_8)).isEqualTo("up");
+                }
+            }
+        }
+    }
+
+    /** Non-members can request responses to any number of addresses. */
+    @Test
+    void responsesToNonMembersLeaveLinksForMembers() throws IOException {
+        for (int port : FreePorts.of(2 * PeerConnections.MAX_LINKS)) {
+            connections.sendToNonMember("localhost:" + port, ByteParts.of("answer".getBytes(UTF_8)));
+        }
+        try (ServerSocket member = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
+            member.setSoTimeout(60_000);
+            connections.send("localhost:" + member.getLocalPort(), null, ByteParts.of("sent".getBytes(UTF_8)), false);
+            try (Socket socket = member.accept()) {
+                assertThat(socket.isConnected()).isTrue();
+            }
+        }
+    }
+
+    /** A Hello is responded to at whatever address it gives. */
+    @Test
+    void bogusAddressesDoNotBlockResponses() throws IOException {
+        for (int port : FreePorts.of(2 * PeerConnections.MAX_LINKS)) {
+            connections.sendToNonMember("localhost:" + port, ByteParts.of("answer".getBytes(UTF_8)));
+        }
+        try (ServerSocket newcomer = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
+            String to = "localhost:" + newcomer.getLocalPort();
+            newcomer.setSoTimeout(100);
+            await().ignoreExceptions().until(() -> {
+                connections.sendToNonMember(to, ByteParts.of("answer".getBytes(UTF_8)));
+                newcomer.accept().close();
+                return true;
+            });
+        }
+    }
+
+    private static byte[] frame(int length) {
+        byte[] payload = new byte[length];
+        ByteBuffer bytes = ByteBuffer.allocate(Frames.HEADER + length);
+        Frames.writeHeader(bytes, ByteParts.of(payload));
+        return bytes.put(payload).array();
+    }
+
+    /** Non-members can greet, send and reconnect as often as they like. */
+    @Test
+    void activeNonMembersDoNotEvictMembers() throws IOException {
+        List<Socket> nonMembers = new ArrayList<>();
+        try (Socket member = dial(MEMBER)) {
+            member.getOutputStream().write(frame(1));
+            await().until(() -> received.get() == 1);
+            for (int i = 1; i <= 4 * PeerPort.MAX_INBOUND; i++) {
+                Socket nonMember = dial(i);
+                nonMembers.add(nonMember);
+                nonMember.getOutputStream().write(frame(1));
+                int expected = i + 1;
+                await().pollInterval(Duration.ofMillis(1)).until(() -> received.get() == expected);
+            }
+            member.getOutputStream().write(frame(2));
+            await().until(() -> received.get() == nonMembers.size() + 2);
+        } finally {
+            for (Socket nonMember : nonMembers) {
+                nonMember.close();
+            }
+        }
+    }
+
+    @Test
+    void onlyMembersMaySendLargeFrames() throws IOException {
+        int large = 2 * FrameMemory.MAX_NON_MEMBER_FRAME_BYTES;
+        try (Socket member = dial(MEMBER);
+                Socket nonMember = dial(1)) {
+            member.getOutputStream().write(frame(large));
+            await().until(() -> received.get() == 1);
+            nonMember.getOutputStream().write(frame(large), 0, large / 2);
+            nonMember.setSoTimeout(60_000);
+            assertThat(closesAfterKeepAlives(nonMember)).isTrue();
+            assertThat(received).hasValue(1);
+        }
+    }
+
+    private static boolean closesAfterKeepAlives(Socket socket) throws IOException {
+        try {
+            return socket.getInputStream().readAllBytes().length < 100;
+        } catch (java.net.SocketException reset) {
+            return true;
+        }
+    }
+}

@@ -1,0 +1,121 @@
+package io.raftqueue.internal.engine.replica;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.NodeOptions.Begin;
+import io.raftqueue.NodeStatus;
+import io.raftqueue.internal.engine.replica.runtime.Replica;
+import io.raftqueue.internal.engine.replica.runtime.ReplicasFixture;
+import io.raftqueue.internal.engine.replica.status.DeadLetterMonitor;
+import io.raftqueue.internal.model.command.Command;
+import io.raftqueue.internal.model.command.DeliveryCommand;
+import io.raftqueue.internal.model.command.MessageBody;
+import io.raftqueue.internal.model.command.QueueMetadata;
+import io.raftqueue.internal.model.command.ReplicatedQueueStats;
+import io.raftqueue.internal.model.command.Result;
+import io.raftqueue.internal.model.command.TopicStats;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class DeadLetterMonitorTest {
+    private static final long SECOND = Duration.ofSeconds(1).toNanos();
+
+    private final LoggedLines lines = new LoggedLines(DeadLetterMonitor.class);
+
+    @AfterEach
+    void close() {
+        lines.close();
+    }
+
+    private static Result submit(Replica replica, Command command) {
+        return replica.submit(command, System.nanoTime() + 20 * SECOND).join();
+    }
+
+    /** The worker may have been an HTTP client or may have died, so nothing else would report the dead letter. */
+    @Test
+    void runningNodeLogsDeadLetter(@TempDir Path directory) {
+        String address = ReplicasFixture.freeAddresses(1).get(0);
+        try (Replica replica = ReplicasFixture.start("node01", directory, new Begin.Standalone(), address, List.of())) {
+            await().until(() -> replica.status().ready());
+            List<String> logged = new ArrayList<>();
+            await().until(
+                            () -> { // dead letters from before the node's first check are not logged
+                                reject(replica);
+                                return logged.addAll(lines.drain());
+                            });
+            assertThat(logged)
+                    .singleElement()
+                    .asString()
+                    .matches("WARN queue orders has \\d+ new dead letters?, and \\d+ in all:"
+                            + " GET /queues/orders/messages\\?state=dead shows why, and so does deadLetters\\(\\)");
+        }
+    }
+
+    private static void reject(Replica replica) {
+        submit(replica, new Command.Send("orders", new MessageBody(new byte[9], "text/plain", Map.of(), 1, null)));
+        var leased = (Result.Leased) submit(replica, new DeliveryCommand.Lease("orders", 1, 0, 0, 7));
+        var delivery = new DeliveryCommand.Delivery(leased.firstId(), leased.entry());
+        submit(
+                replica,
+                new DeliveryCommand.Nack(
+                        "orders", leased.queueUid(), List.of(delivery), DeliveryCommand.NackType.REJECT, -1, null));
+    }
+
+    private static ReplicatedQueueStats stats(int dead, long total) {
+        return new ReplicatedQueueStats(
+                "orders",
+                1,
+                0,
+                0,
+                1,
+                1,
+                0,
+                0,
+                0,
+                0,
+                0,
+                new ReplicatedQueueStats.Deliveries(0, 0, dead, 0, 0, 0, total, 0, false, 0, 0, 0, 0, false, false),
+                ReplicatedQueueStats.Settings.INITIAL,
+                QueueMetadata.NONE,
+                List.of(),
+                TopicStats.NONE);
+    }
+
+    @Test
+    void deadLettersAreLoggedAtMostOncePerMinute() {
+        var node = new IsolatedCore();
+        ReplicaCore core = node.start(new Begin.Bootstrap());
+        NodeStatus asFollower = node.status(core);
+        node.advance(core, 2_000);
+        NodeStatus asLeader = node.status(core);
+        var monitor = new DeadLetterMonitor();
+        monitor.check(asFollower, List.of(stats(1, 2)), 0);
+        monitor.check(asLeader, List.of(stats(1, 2)), 0);
+        assertThat(lines.drain())
+                .as("dead letters from an earlier leader's term")
+                .isEmpty();
+
+        for (int second = 1; second <= 90; second++) {
+            monitor.check(asLeader, List.of(stats(second, 2 + second)), second * SECOND);
+        }
+        assertThat(lines.drain())
+                .extracting(line -> line.replaceAll(":.*", ""))
+                .containsExactly(
+                        "WARN queue orders has 1 new dead letter, and 1 in all",
+                        "WARN queue orders has 60 new dead letters, and 61 in all");
+
+        monitor.check(asLeader, List.of(), 121 * SECOND);
+        assertThat(lines.drain())
+                .as("the queue has not changed since the quiet minute")
+                .singleElement()
+                .asString()
+                .startsWith("WARN queue orders has 29 new dead letters");
+    }
+}

@@ -1,0 +1,141 @@
+package io.raftqueue.internal.engine.replica;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.NodeOptions.Begin;
+import io.raftqueue.NodeStatus;
+import io.raftqueue.QueueFullException;
+import io.raftqueue.RaftNode;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.SendOptions;
+import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.engine.replica.runtime.Replica;
+import io.raftqueue.internal.engine.replica.runtime.ReplicasFixture;
+import io.raftqueue.internal.engine.replica.status.FullQueueMonitor;
+import io.raftqueue.internal.model.command.Command;
+import io.raftqueue.internal.model.command.MessageBody;
+import io.raftqueue.internal.model.command.QueueMetadata;
+import io.raftqueue.internal.model.command.ReplicatedQueueStats;
+import io.raftqueue.internal.model.command.Result;
+import io.raftqueue.internal.model.command.Setting;
+import io.raftqueue.internal.model.command.TopicStats;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class FullQueueMonitorTest {
+    private static final long SECOND = Duration.ofSeconds(1).toNanos();
+
+    private final LoggedLines lines = new LoggedLines(FullQueueMonitor.class);
+
+    @AfterEach
+    void close() {
+        lines.close();
+    }
+
+    private static Result submit(Replica replica, Command command) {
+        return replica.submit(command, System.nanoTime() + 20 * SECOND).join();
+    }
+
+    @Test
+    void runningNodeLogsFullQueueOnce(@TempDir Path directory) {
+        String address = ReplicasFixture.freeAddresses(1).get(0);
+        var send = new Command.Send("orders", new MessageBody(new byte[9], "text/plain", Map.of(), 1, null));
+        try (Replica replica = ReplicasFixture.start("node01", directory, new Begin.Standalone(), address, List.of())) {
+            submit(replica, new Command.Configure("orders", Map.of(Setting.MAX_MESSAGES, 2L)));
+            await().until(() -> replica.status().ready());
+            List<String> logged = new ArrayList<>();
+            await().until(() -> {
+                submit(replica, send);
+                logged.addAll(lines.drain());
+                return !logged.isEmpty();
+            });
+            for (int i = 0; i < 100; i++) {
+                submit(replica, send);
+            }
+            logged.addAll(lines.drain());
+            assertThat(logged)
+                    .containsExactly("WARN queue orders is full, and refuses sends: it holds 2 messages (2 ready,"
+                            + " 0 leased, 0 delayed; maxMessages 2); receive or purge some, or raise the limit");
+        }
+    }
+
+    @Test
+    void aRefusedTenantIsNamedAndItsQueueIsNotCalledFull() {
+        try (RaftNode node = RaftNode.temporary()) {
+            RaftQueue<String> orders = node.queue("orders", PayloadCodec.string());
+            SendOptions acme = SendOptions.none().tenant("acme");
+            orders.changeSettings(Map.of("tenantMaxMessages", "1"));
+            orders.send("a", acme);
+            List<String> logged = new ArrayList<>();
+            await().until(() -> {
+                assertThatThrownBy(() -> orders.send("b", acme)).isInstanceOf(QueueFullException.class);
+                return logged.addAll(lines.drain());
+            });
+            assertThat(logged)
+                    .singleElement()
+                    .asString()
+                    .startsWith("WARN queue orders refuses sends of tenant acme, which has reached tenantMaxMessages")
+                    .doesNotContain("full");
+        }
+    }
+
+    private static ReplicatedQueueStats stats(long ready, long rejected) {
+        Map<Setting, Long> settings = new java.util.EnumMap<>(ReplicatedQueueStats.Settings.INITIAL.values());
+        settings.put(Setting.MAX_MESSAGES, 2L);
+        return new ReplicatedQueueStats(
+                "orders",
+                1,
+                ready,
+                9 * ready,
+                1,
+                1,
+                0,
+                0,
+                0,
+                0,
+                rejected,
+                ReplicatedQueueStats.Deliveries.NONE,
+                new ReplicatedQueueStats.Settings(settings, null),
+                QueueMetadata.NONE,
+                List.of(),
+                TopicStats.NONE);
+    }
+
+    @Test
+    void freeCapacityIsLoggedOnceStable() {
+        var node = new IsolatedCore();
+        ReplicaCore core = node.start(new Begin.Bootstrap());
+        NodeStatus notReady = node.status(core);
+        node.advance(core, 2_000);
+        NodeStatus ready = node.status(core);
+        assertThat(ready.ready()).isTrue();
+        var monitor = new FullQueueMonitor(queue -> CompletableFuture.completedFuture(List.of()));
+        monitor.check(notReady, List.of(stats(2, 7)), 0);
+        monitor.check(ready, List.of(stats(2, 8)), 0);
+        assertThat(lines.drain()).as("rejected before the node had caught up").isEmpty();
+
+        long rejected = 8;
+        for (int second = 0; second < 60; second++) {
+            rejected++;
+            monitor.check(ready, List.of(stats(2, rejected)), second * SECOND);
+            monitor.check(ready, List.of(stats(1, rejected)), second * SECOND);
+        }
+        assertThat(lines.drain()).hasSize(1);
+        for (int second = 60; second < 120; second++) {
+            monitor.check(ready, List.of(), second * SECOND); // the queue no longer changes
+        }
+        assertThat(lines.drain())
+                .containsExactly(
+                        "INFO queue orders has capacity again: it holds 1 messages (1 ready, 0 leased, 0 delayed;"
+                                + " maxMessages 2)");
+    }
+}

@@ -1,0 +1,119 @@
+package io.raftqueue.internal.engine.replica;
+
+import java.util.List;
+
+/**
+ * Checks a drained, idle cluster: whatever happened before, members hold few resources, write nothing and send little.
+ * The bounds are 1.5 times the maximum observed in a million schedules.
+ */
+final class IdleClusterCheck {
+    /**
+     * How long the log retains taken bodies for callers that have not read them, plus the wait for the next
+     * reclamation.
+     */
+    private static final int UNREAD_SECONDS = 6 + 4;
+    /**
+     * Reclamation runs every three seconds, file by file. Each pass deletes the garbage that the previous one found.
+     */
+    private static final int WINDOW_SECONDS = 4;
+
+    private static final int MAX_WINDOWS = 8;
+
+    private static final int DISK = 160 << 10;
+    private static final int FILES = 18;
+    private static final int OPEN_FILES = 9;
+    private static final int STATE = 2 << 10;
+    private static final int INDEX_PER_SEGMENT = 2 << 10;
+    private static final int INDEX_PER_BODY_QUEUE = 1 << 10;
+    /**
+     * Messages per second across all members. Heartbeats, presence and their responses total 102 with seven members.
+     */
+    private static final int MAX_MESSAGES_PER_SECOND = 150;
+
+    private final SimulatedNodes nodes;
+    private final NodeDelivery delivery;
+    /** Small enough for heartbeats to arrive between steps. */
+    private final int stepMillis;
+
+    IdleClusterCheck(SimulatedNodes nodes, NodeDelivery delivery) {
+        this.nodes = nodes;
+        this.delivery = delivery;
+        this.stepMillis = nodes.network.oneWayNanos > 0 ? 250 : 500;
+    }
+
+    void run(List<SimulatedMember> members) {
+        // A clock drift of 10% would be persisted every few seconds, whereas real drift is persisted less than once an
+        // hour.
+        members.forEach(m -> m.clockRate = 1);
+        advance(UNREAD_SECONDS);
+        // Read the term only now, because a leader being removed transfers leadership first. A removed member may have
+        // a stale term.
+        long term = newestTerm(members);
+        long changes = 1;
+        for (int i = 0; i < MAX_WINDOWS && changes > 0 && nodes.violations.isEmpty(); i++) {
+            long sent = nodes.network.sent();
+            changes = -changes(members);
+            advance(WINDOW_SECONDS);
+            changes += changes(members);
+            // A repair waits between its steps, and must end.
+            changes += members.stream()
+                    .filter(m -> m.core.log.damage().status().exists())
+                    .count();
+            require(
+                    "all members",
+                    nodes.network.sent() - sent,
+                    WINDOW_SECONDS * MAX_MESSAGES_PER_SECOND,
+                    "messages sent while idle");
+        }
+        require("all members", changes, 0, "recurring disk writes");
+        if (newestTerm(members) != term) {
+            nodes.reportViolation("election: all members are up and responding, but term " + term
+                    + " ended; now there is term " + newestTerm(members));
+        }
+        for (SimulatedMember m : members) {
+            ResourceUsage f = ResourceUsage.of(m);
+            require(m.name, f.disk(), DISK, "bytes on disk");
+            require(m.name, f.files(), FILES, "files");
+            require(m.name, f.open(), OPEN_FILES, "open files");
+            require(
+                    m.name,
+                    f.state(),
+                    STATE + (nodes.workers == null ? 0 : nodes.workers.recordBytes()),
+                    "bytes of state");
+            require(m.name, f.index(), maxIndexBytes(m), "bytes of memory for its log's index");
+            require(m.name, f.calls(), 0, "open calls and unread takes");
+        }
+    }
+
+    /** Only the existing files and queues may take memory. With workers, a queue has secondary bodies too. */
+    private long maxIndexBytes(SimulatedMember member) {
+        long segments = member.disk.list().stream()
+                .filter(name -> name.endsWith(".seg"))
+                .count();
+        long bodyQueues = member.core.stateWatcher.all().size() * (nodes.workers == null ? 1L : 2L);
+        return INDEX_PER_SEGMENT * segments + INDEX_PER_BODY_QUEUE * bodyQueues;
+    }
+
+    private static long newestTerm(List<SimulatedMember> members) {
+        return members.stream().mapToLong(m -> m.core.consensus.term()).max().orElseThrow();
+    }
+
+    private static long changes(List<SimulatedMember> members) {
+        return members.stream().mapToLong(m -> m.disk.operations()).sum();
+    }
+
+    private void require(String subject, long actual, long limit, String resource) {
+        if (actual > limit) {
+            nodes.reportViolation("resources: drained and idle, " + subject + " has " + actual + " " + resource
+                    + ", at most " + limit + " are allowed");
+        }
+    }
+
+    private void advance(int seconds) {
+        for (int i = 0; i < seconds * 1_000 / stepMillis && nodes.violations.isEmpty(); i++) {
+            nodes.advance(stepMillis);
+            delivery.deliverAll();
+            nodes.processResults();
+        }
+    }
+}

@@ -1,0 +1,229 @@
+package io.raftqueue.internal.engine.replica;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.internal.engine.consensus.ConsensusOptions;
+import io.raftqueue.internal.engine.consensus.RaftMessage;
+import io.raftqueue.internal.engine.consensus.RaftRole;
+import io.raftqueue.internal.engine.net.PeerMessage;
+import io.raftqueue.internal.engine.replica.runtime.ReplicasFixture;
+import io.raftqueue.internal.engine.replica.status.PublishedStatus;
+import io.raftqueue.internal.model.command.Command;
+import io.raftqueue.internal.model.command.DeliveryCommand;
+import io.raftqueue.internal.model.command.SendingCommand;
+import io.raftqueue.internal.model.command.Setting;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** An idle member skips most ticks, and its timers are as precise as those of a busy one. */
+@Tag("deterministic")
+class IdleMemberTest {
+    private static final String QUEUE = NodeScenario.QUEUE;
+
+    /** The regular interval of ticks, and the step of a scenario. */
+    private static final long TICK_MILLIS = 10;
+
+    /** Expirations within this interval share one entry. */
+    private static final long EXPIRY_MILLIS = 200;
+
+    private NodeScenario scenario;
+
+    private SimulatedMember startIdle(int voters, ConsensusOptions options) {
+        var nodes = new SimulatedNodes(1);
+        nodes.options = options;
+        return startIdle(nodes, voters);
+    }
+
+    private SimulatedMember startIdle(SimulatedNodes nodes, int voters) {
+        nodes.bootstrap(voters);
+        scenario = new NodeScenario(nodes);
+        scenario.within(60, () -> scenario.leaderOrNull() != null);
+        scenario.advance(2);
+        return scenario.leader();
+    }
+
+    private SimulatedMember startIdle(int voters) {
+        return startIdle(voters, ConsensusOptions.defaults());
+    }
+
+    private long millis() {
+        return scenario.nodes.now / SimulatedNodes.MILLI;
+    }
+
+    private long millisUntil(BooleanSupplier condition) {
+        long start = millis();
+        scenario.within(60, condition);
+        return millis() - start;
+    }
+
+    private void run(SimulatedMember member, Command command) {
+        scenario.awaitResult(scenario.submit(member, command, 30));
+    }
+
+    private void send(SimulatedMember member, int count, long delayMillis) {
+        var message = new SendingCommand.OutgoingMessage(ReplicasFixture.body("a"), delayMillis, -1);
+        run(member, new SendingCommand.SendEach(QUEUE, Collections.nCopies(count, message)));
+    }
+
+    /** Returns how long after the next deadline of a message the leader applies an entry, having slept until then. */
+    private long millisLate(SimulatedMember leader) {
+        long due = leader.core.state().nextDue();
+        long ticks = leader.ticks;
+        long waited = millisUntil(() -> leader.core.state().time() >= due);
+        assertThat(leader.ticks - ticks).as("ticks").isLessThan(waited / TICK_MILLIS / 2);
+        return leader.core.state().time() - due;
+    }
+
+    @ParameterizedTest
+    @CsvSource({"200, 20", "1000, 4", "10000, 4"})
+    void soleMemberSleepsWithoutStallingOrLosingTime(long electionMillis, long wakeUpsPerSecond) {
+        SimulatedMember node = startIdle(1, ConsensusOptions.of(Duration.ofMillis(electionMillis)));
+        node.ticks = 0;
+        node.wakeUps = 0;
+        long behind = node.core.now() / SimulatedNodes.MILLI - node.core.consensus.clusterTime();
+        node.afterBatch = now -> assertThat(node.core.stalls.recentlyStalled()).isFalse();
+
+        scenario.advance(6);
+
+        assertThat(node.wakeUps).isEqualTo(6 * wakeUpsPerSecond);
+        assertThat(node.ticks).isEqualTo(3);
+        assertThat(node.core.now() / SimulatedNodes.MILLI - node.core.consensus.clusterTime())
+                .isEqualTo(behind);
+    }
+
+    /** Besides the five heartbeats a second, each member sends reports, and probes the leader with a read. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void leaderFollowersAndStandbyTickOnlyForTheirMessages(boolean oneIsDown) {
+        var fleet = new Fleet(1, 3, true);
+        fleet.awaitReady(fleet.add(1));
+        scenario = fleet.scenario;
+        if (oneIsDown) {
+            fleet.kill(scenario.followers().get(0));
+        }
+        Map<SimulatedMember, PublishedStatus> statuses = new HashMap<>();
+        for (SimulatedMember member : fleet.running()) {
+            var status = new PublishedStatus(new CoreStatusSource(member.core));
+            member.afterBatch = now -> status.publish(now, false);
+            statuses.put(member, status);
+        }
+        scenario.advance(2);
+        fleet.running().forEach(member -> member.ticks = 0);
+
+        scenario.advance(5);
+
+        assertThat(fleet.node(3).core.consensus.role()).isEqualTo(RaftRole.LEARNER);
+        statuses.forEach((member, status) -> {
+            assertThat(status.status().ready()).as(member.name).isTrue();
+            assertThat(member.ticks).as(member.name).isBetween(5L * 5, 5L * 15);
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3})
+    void delaysAndLeasesExpireOnTime(int voters) {
+        SimulatedMember leader = startIdle(voters);
+        for (long millis = 3_000; millis < 3_250; millis += 30) { // at every phase of the sleep
+            send(leader, 1, millis);
+            assertThat(millisLate(leader)).as("delay").isLessThanOrEqualTo(EXPIRY_MILLIS);
+
+            run(leader, new DeliveryCommand.Lease(QUEUE, 1, 0, millis, 7));
+            assertThat(millisLate(leader)).as("lease").isLessThanOrEqualTo(EXPIRY_MILLIS);
+            run(leader, new Command.Purge(QUEUE));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3})
+    void rateLimitRefillsOnTime(int voters) {
+        SimulatedMember leader = startIdle(voters);
+        run(leader, new Command.Configure(QUEUE, Map.of(Setting.RATE_MESSAGES, 1L, Setting.RATE_PERIOD, 3_030L)));
+        send(leader, 2, -1);
+        run(leader, new Command.Take(QUEUE, 1));
+
+        assertThat(millisLate(leader)).isLessThanOrEqualTo(TICK_MILLIS);
+    }
+
+    @Test
+    void soleMemberNoticesThatItsDiskIsNearlyFull() {
+        var nodes = new SimulatedNodes(1);
+        nodes.logOptions = nodes.logOptions.withWatermark(1 << 20, 0.1);
+        SimulatedMember node = startIdle(nodes, 1);
+        node.disk.capacity(node.disk.totalBytes() - node.disk.usableBytes());
+
+        assertThat(millisUntil(() -> node.core.disk.stats().belowWatermark())).isLessThanOrEqualTo(2_000);
+    }
+
+    @Test
+    void followerCampaignsAtItsElectionTimeout() {
+        ConsensusOptions usual = ConsensusOptions.defaults();
+        SimulatedMember leader = startIdle(
+                2,
+                new ConsensusOptions(
+                        Duration.ofMillis(1_020),
+                        Duration.ofMillis(1_021),
+                        usual.heartbeatInterval(),
+                        usual.quorumTimeout(),
+                        usual.brokenLinkDelay(),
+                        usual.windowEntries(),
+                        usual.windowBytes(),
+                        usual.batchBytes(),
+                        usual.promotionLag(),
+                        0));
+        SimulatedMember follower = scenario.followers().get(0);
+        awaitHeartbeat();
+        leader.paused = true;
+
+        assertThat(millisUntil(() -> follower.core.consensus.leader() == null)).isBetween(1_020L, 1_020 + TICK_MILLIS);
+    }
+
+    @Test
+    void leaderStepsDownAtItsQuorumTimeout() {
+        SimulatedMember leader = startIdle(3);
+        awaitHeartbeat();
+        scenario.followers().forEach(follower -> follower.paused = true);
+
+        assertThat(millisUntil(() -> !leader.leads())).isEqualTo(2_000 + TICK_MILLIS);
+    }
+
+    @Test
+    void leaderSendsHeartbeatsOnTime() {
+        startIdle(3);
+        awaitHeartbeat();
+
+        assertThat(List.of(awaitHeartbeat(), awaitHeartbeat())).containsOnly(200L);
+    }
+
+    /** Returns how many milliseconds pass until a heartbeat has been answered. */
+    private long awaitHeartbeat() {
+        boolean[] answered = {false};
+        scenario.network = (to, message) -> {
+            answered[0] |= message instanceof PeerMessage.Consensus c
+                    && c.envelope().message() instanceof RaftMessage.HeartbeatResponse;
+            return true;
+        };
+        return millisUntil(() -> answered[0]);
+    }
+
+    @Test
+    void stallThatBeginsWithASleepStopsLeaseTime() {
+        SimulatedMember node = startIdle(1);
+        long wakeUps = node.wakeUps;
+        scenario.within(1, () -> node.wakeUps > wakeUps);
+        long time = node.core.consensus.clusterTime();
+
+        scenario.nodes.advance(2_010);
+
+        assertThat(node.wakeUps).isEqualTo(wakeUps + 2);
+        assertThat(node.core.consensus.clusterTime()).isEqualTo(time);
+    }
+}

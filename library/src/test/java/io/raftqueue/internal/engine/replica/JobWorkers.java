@@ -1,0 +1,238 @@
+package io.raftqueue.internal.engine.replica;
+
+import static io.raftqueue.internal.engine.replica.CommittedJobs.DEAD_LETTERS;
+import static io.raftqueue.internal.engine.replica.CommittedJobs.QUEUE;
+
+import io.raftqueue.internal.base.text.ReservedHeaders;
+import io.raftqueue.internal.model.command.Command;
+import io.raftqueue.internal.model.command.ConfigureOptions;
+import io.raftqueue.internal.model.command.DeliveryCommand;
+import io.raftqueue.internal.model.command.DeliveryCommand.Delivery;
+import io.raftqueue.internal.model.command.DeliveryCommand.NackType;
+import io.raftqueue.internal.model.command.MessageBody;
+import io.raftqueue.internal.model.command.MessageCodec;
+import io.raftqueue.internal.model.command.ReplicatedQueueStats;
+import io.raftqueue.internal.model.command.Result;
+import io.raftqueue.internal.model.command.Scheduling;
+import io.raftqueue.internal.model.command.SendingCommand;
+import io.raftqueue.internal.model.command.Setting;
+import io.raftqueue.internal.model.command.StoredMessage;
+import io.raftqueue.internal.model.command.StoredState;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Senders and workers of a queue with priorities, names, delivery limits and a small dead-letter queue.
+ * {@link CommittedJobs} checks the log.
+ */
+final class JobWorkers implements SimulatedWorkers {
+    private static final long TIMEOUT_NANOS = 120_000 * SimulatedNodes.MILLI;
+
+    private record Call(SimulatedMember at, CompletableFuture<Result> result) {}
+
+    private record Held(long queueUid, Delivery delivery) {}
+
+    final CommittedJobs model;
+    private final SimulatedNodes nodes;
+    private final List<Call> calls = new ArrayList<>();
+    private final List<Held> held = new ArrayList<>();
+
+    /** The sends with a retry id, which their sender may repeat on any member. */
+    private final List<Command> repeatable = new ArrayList<>();
+
+    private long nextValue = 1;
+
+    JobWorkers(SimulatedNodes nodes) {
+        this.nodes = nodes;
+        model = new CommittedJobs(nodes::reportViolation);
+        nodes.committed.listener = model;
+    }
+
+    @Override
+    public boolean owns(String queue) {
+        return queue.equals(QUEUE) || queue.equals(DEAD_LETTERS);
+    }
+
+    @Override
+    public void call(SimulatedMember at) {
+        if (at.core.state().stats(QUEUE) == null) {
+            configure(at);
+        }
+        for (int i = 0; i < 3; i++) {
+            act(at, nodes.random.nextInt(100));
+        }
+    }
+
+    private void act(SimulatedMember at, int roll) {
+        if (roll < 32) {
+            send(at);
+        } else if (roll < 37 && !repeatable.isEmpty()) {
+            submit(at, repeatable.get(nodes.random.nextInt(repeatable.size())));
+        } else if (roll < 40) {
+            submit(at, new SendingCommand.Cancel(QUEUE, "n" + nodes.random.nextInt(3)));
+        } else if (roll < 65) {
+            lease(at, 1 + nodes.random.nextInt(4));
+        } else if (roll < 95) {
+            settleOne(at);
+        } else {
+            readDeadLetters(at);
+            submit(at, new Command.Take(DEAD_LETTERS, 2, 0, true));
+        }
+    }
+
+    private void configure(SimulatedMember at) {
+        submit(at, new Command.Configure(DEAD_LETTERS, CommittedJobs.DEAD_LETTER_CAPACITY, 0));
+        submit(
+                at,
+                new Command.Configure(
+                        QUEUE,
+                        Map.of(
+                                Setting.MAX_LEASED,
+                                CommittedJobs.MAX_LEASED,
+                                Setting.RATE_MESSAGES,
+                                CommittedJobs.PER_SECOND,
+                                Setting.MAX_DELIVERIES,
+                                CommittedJobs.MAX_DELIVERIES),
+                        new ConfigureOptions(
+                                ConfigureOptions.Precondition.ABSENT, DEAD_LETTERS, Map.of(), Set.of(), 0)));
+    }
+
+    private void send(SimulatedMember at) {
+        var scheduling = new Scheduling(
+                4 * nodes.random.nextInt(3),
+                Scheduling.OnName.values()[Math.max(0, nodes.random.nextInt(4) - 1)],
+                false);
+        Map<String, String> headers = new HashMap<>(Map.of(ReservedHeaders.PRIORITY, "" + scheduling.priority()));
+        if (scheduling.isNamed()) {
+            headers.put(ReservedHeaders.NAME, "n" + nodes.random.nextInt(3));
+        }
+        String retryId = scheduling.isNamed() ? null : "attempt-" + nextValue;
+        Command send = new SendingCommand.SendEach(
+                QUEUE,
+                List.of(new SendingCommand.OutgoingMessage(body(headers), -1, -1, scheduling)),
+                new SendingCommand.SendMode(true, false, retryId));
+        if (retryId != null) {
+            repeatable.add(send);
+        }
+        submit(at, send);
+    }
+
+    private MessageBody body(Map<String, String> headers) {
+        byte[] payload = ByteBuffer.allocate(8 + nodes.random.nextInt(200))
+                .putLong(nextValue++)
+                .array();
+        return new MessageBody(payload, "application/octet-stream", headers, 0, null);
+    }
+
+    private void lease(SimulatedMember at, int max) {
+        submit(at, new DeliveryCommand.Lease(QUEUE, max, 0, 1_000, 7, null, true, 0));
+    }
+
+    private void settleOne(SimulatedMember at) {
+        if (held.isEmpty()) {
+            return;
+        }
+        Held one = held.remove(nodes.random.nextInt(held.size()));
+        List<Delivery> deliveries = List.of(one.delivery());
+        int roll = nodes.random.nextInt(10);
+        if (roll < 3) {
+            submit(at, new DeliveryCommand.Ack(QUEUE, one.queueUid(), deliveries));
+        } else if (roll < 9) {
+            NackType ending = roll < 6 ? NackType.RETRY : NackType.REJECT;
+            var error = new MessageBody("failed".getBytes(StandardCharsets.UTF_8), "text/plain", Map.of(), 0, null);
+            submit(at, new DeliveryCommand.Nack(QUEUE, one.queueUid(), deliveries, ending, 0, error));
+        } // otherwise the worker dies
+    }
+
+    private void readDeadLetters(SimulatedMember at) {
+        if (!SimulatedNodes.isRunning(at) || at.isOff()) {
+            return;
+        }
+        for (StoredMessage message :
+                at.core.state().messages(DEAD_LETTERS, EnumSet.of(StoredState.READY), 0, Integer.MAX_VALUE)) {
+            byte[] body = at.core.log.body(message.bodyQueue(), message.body());
+            if (body == null) {
+                nodes.reportViolation("body: " + at.name + " cannot read the dead letter " + message);
+            } else {
+                model.checkMoved(message.id(), MessageCodec.decode(body));
+            }
+        }
+    }
+
+    private void submit(SimulatedMember at, Command command) {
+        CompletableFuture<Result> result = new CompletableFuture<>();
+        nodes.log(() -> "a worker at " + at.name + " asks for " + command);
+        calls.add(new Call(at, result));
+        at.submit(command, result, TIMEOUT_NANOS);
+    }
+
+    @Override
+    public void processResults() {
+        List<Call> done = calls.stream().filter(call -> call.result().isDone()).toList();
+        calls.removeAll(done);
+        done.stream()
+                .filter(call -> !call.result().isCompletedExceptionally())
+                .flatMap(call -> call.result().join().parts().stream())
+                .forEach(this::hold);
+    }
+
+    private void hold(Result part) {
+        if (part instanceof Result.Leased leased) {
+            for (int i = 0; i < leased.count(); i++) {
+                held.add(new Held(leased.queueUid(), new Delivery(leased.firstId() + i, leased.entry())));
+            }
+        }
+    }
+
+    @Override
+    public void abandonCalls(SimulatedMember gone) {
+        processResults();
+        calls.removeIf(call -> call.at() == gone);
+    }
+
+    @Override
+    public boolean answered(List<SimulatedMember> activeMembers) {
+        calls.removeIf(call -> !activeMembers.contains(call.at()));
+        return calls.isEmpty();
+    }
+
+    /** No worker touches a dead letter, so the queue becomes empty only if the leader moves them all. */
+    @Override
+    public boolean drain(SimulatedMember leader, List<SimulatedMember> activeMembers) {
+        ReplicatedQueueStats stats = leader.core.state().stats(QUEUE);
+        if (stats == null) {
+            return true;
+        }
+        activeMembers.forEach(this::readDeadLetters);
+        SimulatedMember at = activeMembers.get(nodes.random.nextInt(activeMembers.size()));
+        while (!held.isEmpty()) {
+            settleOne(at);
+        }
+        if (stats.available(true) > 0) {
+            lease(at, 100);
+        }
+        long arrived = leader.core.state().stats(DEAD_LETTERS).depth();
+        if (arrived > 0) {
+            submit(at, new Command.Take(DEAD_LETTERS, 100, 0, true));
+        }
+        return stats.totalMessages() + arrived == 0;
+    }
+
+    /** Retry ids are kept for ten minutes, and the records of moved messages for twenty. */
+    @Override
+    public long recordBytes() {
+        return 40L * repeatable.size() + 10L * model.moved();
+    }
+
+    @Override
+    public void verify() {
+        model.verify();
+    }
+}

@@ -1,0 +1,140 @@
+package io.raftqueue.internal.engine.replica;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.internal.engine.replica.runtime.ReplicasFixture;
+import io.raftqueue.internal.model.command.Command;
+import io.raftqueue.internal.model.command.DeliveryCommand;
+import io.raftqueue.internal.model.command.Result;
+import io.raftqueue.internal.model.command.SendingCommand;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** To a node, the sleep of its machine is a forward step of the wall clock alone. */
+@Tag("deterministic")
+class MachineSleepTest {
+    private static final long HOUR = 3_600_000;
+
+    private NodeScenario scenario = new NodeScenario(1);
+
+    private Result apply(Command command) {
+        return scenario.awaitResult(scenario.submit(scenario.leader(), command, 30));
+    }
+
+    private void send(String queue, long delay, long timeToLive) {
+        var message = new SendingCommand.OutgoingMessage(ReplicasFixture.body("a"), delay, timeToLive);
+        apply(new SendingCommand.SendEach(queue, List.of(message)));
+    }
+
+    private int take(String queue) {
+        return ((Result.Taken) apply(new Command.Take(queue, 10))).count();
+    }
+
+    private void stepClock(long millis, int secondsAfter) {
+        scenario.leader().wallClockOffset += millis;
+        scenario.advance(secondsAfter);
+    }
+
+    @Test
+    void delaysFallDueAndNothingExpires() {
+        send("reports", 2 * HOUR, -1);
+        send("codes", -1, 300_000);
+        send("jobs", -1, -1);
+        apply(new DeliveryCommand.Lease("jobs", 1, 0, 300_000, 5, null));
+
+        stepClock(8 * HOUR, 12);
+
+        assertThat(take("reports")).isEqualTo(1);
+        assertThat(take("codes")).as("a message with a TTL").isEqualTo(1);
+        assertThat(take("jobs")).as("a leased message").isZero();
+    }
+
+    @Test
+    void longerDelayIsShortenedByEachSleep() {
+        send("reports", 8 * HOUR + 60_000, -1);
+
+        stepClock(5 * HOUR, 2);
+        stepClock(3 * HOUR, 40);
+        assertThat(take("reports")).isZero();
+        scenario.advance(20);
+
+        assertThat(take("reports")).isEqualTo(1);
+    }
+
+    @Test
+    void delayThatBeginsAfterWakingKeepsItsLength() {
+        send("reports", HOUR, -1);
+        stepClock(8 * HOUR, 0);
+        send("reports", HOUR, -1);
+        scenario.advance(12);
+
+        assertThat(take("reports")).isEqualTo(1);
+    }
+
+    @Test
+    void stepThatIsTakenBackHasNoEffect() {
+        send("reports", HOUR, -1);
+
+        stepClock(8 * HOUR, 5);
+        stepClock(-8 * HOUR, 15);
+
+        assertThat(take("reports")).isZero();
+    }
+
+    @Test
+    void correctionOfASlowClockHasNoEffect() {
+        send("reports", HOUR, -1);
+
+        stepClock(-8 * HOUR, 15);
+        stepClock(8 * HOUR, 15);
+
+        assertThat(take("reports")).isZero();
+    }
+
+    @Test
+    void stepOfOneMemberOfThreeHasNoEffect() {
+        scenario = new NodeScenario(3);
+        send("reports", HOUR, -1);
+
+        stepClock(8 * HOUR, 15);
+
+        assertThat(take("reports")).isZero();
+    }
+
+    private Result.Leased lease(long millis) {
+        return (Result.Leased) apply(new DeliveryCommand.Lease("jobs", 1, 0, millis, 5, null));
+    }
+
+    private void retryInAnHour(Result.Leased leased) {
+        var delivery = new DeliveryCommand.Delivery(leased.firstId(), leased.entry());
+        apply(new DeliveryCommand.Nack(
+                "jobs", leased.queueUid(), List.of(delivery), DeliveryCommand.NackType.RETRY, HOUR, null));
+    }
+
+    @Test
+    void retryOfAnExpiredLeaseThatBeginsAfterWakingKeepsItsLength() {
+        send("jobs", 24 * HOUR, -1);
+        send("jobs", -1, -1);
+        Result.Leased expired = lease(1_000);
+        scenario.advance(3);
+
+        stepClock(8 * HOUR, 1);
+        retryInAnHour(expired);
+        scenario.advance(12);
+
+        assertThat(take("jobs")).isZero();
+    }
+
+    @Test
+    void retryFallsDueBesideAnOlderLease() {
+        send("jobs", -1, -1);
+        send("jobs", -1, -1);
+        assertThat(lease(300_000).count()).isEqualTo(1);
+        retryInAnHour(lease(300_000));
+
+        stepClock(8 * HOUR, 12);
+
+        assertThat(take("jobs")).isEqualTo(1);
+    }
+}

@@ -1,0 +1,154 @@
+package io.raftqueue.internal.engine.replica;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.JoinOutcome;
+import io.raftqueue.internal.engine.net.PeerMessage;
+import io.raftqueue.internal.engine.net.PeerMessage.Admin;
+import io.raftqueue.internal.model.command.Command;
+import io.raftqueue.internal.model.command.MessageBody;
+import io.raftqueue.internal.model.command.Result;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiPredicate;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A scripted {@link SimulatedNodes} cluster: real cores, logs and transfers on one thread, where time passes and
+ * messages arrive only when the test advances it.
+ */
+final class NodeScenario {
+    static final String QUEUE = "default";
+    private static final int STEP_MILLIS = 10;
+
+    final SimulatedNodes nodes;
+    /** Called with the recipient before each message is delivered. Returning false drops the message. */
+    BiPredicate<SimulatedMember, PeerMessage> network = (to, message) -> true;
+
+    /** Bootstraps a cluster and waits for a leader. */
+    NodeScenario(int voters) {
+        this(voters, SimulatedMember.SMALL_LOG.retainedBytes());
+    }
+
+    /**
+     * @param retainedBytes how much of its log each member retains for lagging peers
+     */
+    NodeScenario(int voters, long retainedBytes) {
+        this(new SimulatedNodes(1));
+        nodes.logOptions = nodes.logOptions.withRetainedBytes(retainedBytes);
+        nodes.bootstrap(voters);
+        within(30, () -> leader() != null);
+    }
+
+    /** Starts no member. */
+    NodeScenario(SimulatedNodes nodes) {
+        this.nodes = nodes;
+        nodes.membersSleep = true;
+    }
+
+    @Nullable
+    SimulatedMember leaderOrNull() {
+        return nodes.members.stream()
+                .filter(m -> SimulatedNodes.isRunning(m) && m.leads() && m.core.ready())
+                .findFirst()
+                .orElse(null);
+    }
+
+    SimulatedMember leader() {
+        return leaderOrNull();
+    }
+
+    List<SimulatedMember> followers() {
+        SimulatedMember leader = leader();
+        return nodes.members.stream().filter(m -> m.up && m != leader).toList();
+    }
+
+    CompletableFuture<Result> send(SimulatedMember at, int bytes, long seconds) {
+        MessageBody body = new MessageBody(new byte[bytes], "application/octet-stream", Map.of(), 0, null);
+        return submit(at, new Command.Send(QUEUE, body), seconds);
+    }
+
+    CompletableFuture<Result> submit(SimulatedMember at, Command command, long seconds) {
+        CompletableFuture<Result> result = new CompletableFuture<>();
+        at.submit(command, result, seconds * 1_000_000_000L);
+        return result;
+    }
+
+    /** Sends a join or remove request to a member. */
+    CompletableFuture<JoinOutcome> requestChange(
+            SimulatedMember via, Admin.Kind kind, SimulatedMember target, long seconds) {
+        CompletableFuture<JoinOutcome> outcome = new CompletableFuture<>();
+        via.core
+                .membership
+                .requests()
+                .add(
+                        kind,
+                        target.name,
+                        target.address,
+                        false,
+                        outcome,
+                        via.now() + seconds * 1_000_000_000L,
+                        via.now());
+        return outcome;
+    }
+
+    /** Runs the cluster until the call completes, and returns its result. */
+    Result awaitResult(CompletableFuture<Result> call) {
+        within(60, call::isDone);
+        return call.join();
+    }
+
+    void within(int seconds, BooleanSupplier condition) {
+        for (int i = 0; i < seconds * 1000 / STEP_MILLIS; i++) {
+            if (condition.getAsBoolean()) {
+                return;
+            }
+            step();
+        }
+        assertThat(condition.getAsBoolean())
+                .as("within %d s of simulated time", seconds)
+                .isTrue();
+    }
+
+    void advance(int seconds) {
+        for (int i = 0; i < seconds * 1000 / STEP_MILLIS; i++) {
+            step();
+        }
+    }
+
+    void step() {
+        nodes.advance(STEP_MILLIS);
+        boolean progressed = true;
+        for (int round = 0; progressed && round < 400; round++) {
+            progressed = false;
+            for (SimulatedMember m : List.copyOf(nodes.members)) {
+                if (SimulatedNodes.isRunning(m)) {
+                    progressed |= runOnce(m);
+                } else if (!m.up) {
+                    nodes.network.dropAllOf(m.slot); // the recipient is down
+                }
+            }
+        }
+    }
+
+    private boolean runOnce(SimulatedMember m) {
+        boolean progressed = false;
+        for (int from = 0; from < nodes.members.size(); from++) {
+            if (m.up && nodes.network.pending(from, m.slot)) {
+                PeerMessage.Envelope message = nodes.network.poll(from, m.slot, false);
+                progressed = true;
+                if (network.test(m, message.message()) && m.up) {
+                    nodes.run(m, () -> m.receive(message));
+                }
+            }
+        }
+        progressed |= m.up && (m.dirty || !m.diskTasks.isEmpty() || !m.encodings.isEmpty() || !m.raftTasks.isEmpty());
+        if (m.up) {
+            nodes.run(m, m::diskWork);
+            nodes.run(m, m::flush);
+        }
+        return progressed;
+    }
+}

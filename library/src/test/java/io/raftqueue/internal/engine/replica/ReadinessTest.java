@@ -1,0 +1,161 @@
+package io.raftqueue.internal.engine.replica;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.NodeFigure;
+import io.raftqueue.NodeOptions.Begin;
+import io.raftqueue.NodeStatus;
+import io.raftqueue.Role;
+import io.raftqueue.internal.engine.consensus.Entry;
+import io.raftqueue.internal.engine.consensus.RaftMessage.AppendRequest;
+import io.raftqueue.internal.engine.consensus.RaftMessage.AppendResponse;
+import io.raftqueue.internal.engine.consensus.RaftMessage.Heartbeat;
+import io.raftqueue.internal.engine.consensus.RaftMessage.HeartbeatResponse;
+import io.raftqueue.internal.engine.consensus.RaftMessage.PreVoteResponse;
+import io.raftqueue.internal.engine.consensus.RaftMessage.ReadRequest;
+import io.raftqueue.internal.engine.consensus.RaftMessage.ReadResponse;
+import io.raftqueue.internal.engine.consensus.RaftMessage.VoteResponse;
+import io.raftqueue.internal.engine.consensus.RaftRole;
+import io.raftqueue.internal.engine.net.PeerMessage;
+import io.raftqueue.internal.engine.net.PeerMessage.HelloResponse;
+import io.raftqueue.internal.engine.replica.status.PublishedStatus;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** A rolling restart relies on readiness to decide when to stop the next member. */
+@Tag("deterministic")
+class ReadinessTest {
+    private final IsolatedCore node = new IsolatedCore();
+
+    private ReplicaCore voter() {
+        ReplicaCore core = node.start(new Begin.Join("app1:3001"));
+        Entry members = IsolatedCore.voters(2);
+        node.receiveFromLeader(
+                core, new AppendRequest(1, 0, 0, 2, 0, List.of(IsolatedCore.configuration(1, false), members)));
+        return core;
+    }
+
+    /** Returns the ID of the last read request that this member sent to its leader. */
+    private long lastReadId(ReplicaCore core) {
+        node.advance(core, 20);
+        return node.sentMessages.stream()
+                .filter(PeerMessage.Consensus.class::isInstance)
+                .map(sent -> ((PeerMessage.Consensus) sent).envelope().message())
+                .filter(ReadRequest.class::isInstance)
+                .mapToLong(request -> ((ReadRequest) request).readId())
+                .reduce((before, last) -> last)
+                .orElseThrow();
+    }
+
+    @Test
+    void notReadyIfLeaderOnlySendsHeartbeats() {
+        ReplicaCore core = voter();
+        PublishedStatus published = new PublishedStatus(new CoreStatusSource(core));
+        published.publish(node.now, true);
+        for (int beat = 1; beat < 30; beat++) {
+            node.advance(core, 200);
+            node.receiveFromLeader(core, new Heartbeat(1, beat, 2, 0));
+            published.publish(node.now, true);
+        }
+        assertThat(published.status().notReady())
+                .containsExactly(
+                        "the leader sends heartbeats, but does not respond to this node's requests: it is unreachable at its address");
+        node.receiveFromLeader(core, new ReadResponse(1, lastReadId(core), 2));
+        assertThat(published.status().ready()).isTrue();
+    }
+
+    /** The operator learns which node is missing and at which address it is expected. */
+    @Test
+    void bootstrappingNodeNamesMissingPeers() {
+        ReplicaCore core =
+                node.start(new Begin.Members(List.of("node01=app1:3001", "node02=app2:3001", "node03=app3:3001")));
+        node.advance(core, 2_000);
+        assertThat(node.status(core).notReady())
+                .containsExactly("in no cluster yet: waiting for node01 at app1:3001, node03 at app3:3001");
+        node.receive(core, new HelloResponse("node01", "app1:3001", "", null, false, "", "", "app1:3001"));
+        assertThat(node.status(core).notReady()).containsExactly("in no cluster yet: waiting for node03 at app3:3001");
+        node.receive(core, new HelloResponse("node03", "app3:3001", "", null, false, "", "", "app3:3001"));
+        assertThat(node.status(core).notReady())
+                .containsExactly("in no cluster yet: waiting for node01 at app1:3001 to bootstrap it, which needs a "
+                        + "response from each node");
+    }
+
+    @Test
+    void notReadyUntilCaughtUp() {
+        ReplicaCore core = voter();
+        PublishedStatus published = new PublishedStatus(new CoreStatusSource(core));
+        published.publish(node.now, true);
+        node.receiveFromLeader(core, new ReadResponse(1, lastReadId(core), 5));
+        node.receiveFromLeader(core, new Heartbeat(1, 1, 5, 0));
+        published.publish(node.now, true);
+        assertThat(published.status().notReady()).containsExactly("catching up: applied 2 of 5");
+        assertThat(published.status().figures())
+                .containsEntry(NodeFigure.VOTERS.key(), 2.0)
+                .containsEntry(NodeFigure.VOTERS_REACHABLE.key(), 2.0)
+                .containsEntry(NodeFigure.REMOVED.key(), 0.0)
+                .containsEntry(NodeFigure.TRANSFERS.key(), 0.0);
+        List<Entry> missing = List.of(IsolatedCore.voters(3), IsolatedCore.voters(4), IsolatedCore.voters(5));
+        node.receiveFromLeader(core, new AppendRequest(1, 2, 1, 5, 0, missing));
+        published.publish(node.now, true);
+        assertThat(published.status().ready()).isTrue();
+    }
+
+    @Test
+    void stalledLeaderReportsStallAndNoLeadership() {
+        ReplicaCore core = node.start(new Begin.Bootstrap());
+        node.advance(core, 2_000);
+        PublishedStatus published = new PublishedStatus(new CoreStatusSource(core));
+        published.publish(node.now, true);
+        assertThat(published.status().ready()).isTrue();
+        node.now += 4_000 * IsolatedCore.MILLI;
+        NodeStatus status = published.status();
+        assertThat(status.notReady().toString()).contains("stalled for 4s");
+        assertThat(status.role()).isEqualTo(Role.CANDIDATE);
+        assertThat(status.leaderId()).isNull();
+        assertThat(status.figures()).containsEntry(NodeFigure.STATUS_AGE_MILLIS.key(), 4_000.0);
+        node.advance(core, 20);
+        published.publish(node.now, true);
+        assertThat(published.status().ready()).isTrue();
+    }
+
+    @Test
+    void notReadyWhileFsyncHangs() {
+        ReplicaCore core = node.start(new Begin.Bootstrap());
+        node.advance(core, 2_000);
+        PublishedStatus published = new PublishedStatus(new CoreStatusSource(core));
+        core.sync.latency.begin(node.now);
+        node.advance(core, 4_000);
+        published.publish(node.now, true);
+        assertThat(published.status().notReady())
+                .containsExactly("the disk is not responding: an fsync has taken 4s so far");
+        assertThat(published.status().figures()).containsEntry(NodeFigure.FSYNC_RUNNING_MILLIS.key(), 4_000.0);
+        core.sync.latency.end(node.now);
+        assertThat(published.status().ready()).isTrue();
+    }
+
+    /** The followers respond, but their disks are stalled. */
+    @Test
+    void leaderThatCannotCommitReportsNoLeadership() {
+        ReplicaCore core = voter();
+        node.advance(core, 5_000);
+        long term = core.consensus.term();
+        node.receiveFromLeader(core, new PreVoteResponse(term, term + 1, true));
+        term = core.consensus.term();
+        node.receiveFromLeader(core, new VoteResponse(term, true));
+        node.receiveFromLeader(core, new AppendResponse(term, 3, 3));
+        PublishedStatus published = new PublishedStatus(new CoreStatusSource(core));
+        published.publish(node.now, true);
+        assertThat(published.status().ready()).isTrue();
+
+        core.consensus.propose(new byte[10], node.now);
+        for (int beat = 0; beat < 40; beat++) {
+            node.advance(core, 100);
+            node.receiveFromLeader(core, new HeartbeatResponse(term, 1, 3, 3));
+            published.publish(node.now, true);
+        }
+        assertThat(core.consensus.role()).isEqualTo(RaftRole.LEADER);
+        assertThat(published.status().notReady().toString()).contains("leader, but nothing was committed for ");
+        assertThat(published.status().leaderId()).isNull();
+    }
+}

@@ -1,0 +1,353 @@
+package io.raftqueue.internal.engine.replica;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.ErrorCode;
+import io.raftqueue.JoinOutcome;
+import io.raftqueue.MemberStatus;
+import io.raftqueue.MembershipException;
+import io.raftqueue.MembershipException.Reason;
+import io.raftqueue.NoLeaderException;
+import io.raftqueue.NodeFigure;
+import io.raftqueue.NodeOptions.Begin;
+import io.raftqueue.OutcomeUnknownException;
+import io.raftqueue.internal.engine.net.PeerMessage;
+import io.raftqueue.internal.engine.net.PeerMessage.Admin;
+import io.raftqueue.internal.engine.replica.status.PublishedStatus;
+import io.raftqueue.internal.model.command.Command;
+import io.raftqueue.internal.model.command.Result;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Join and remove requests must report their true outcome and cause little traffic. */
+@Tag("deterministic")
+class RemovalScenariosTest {
+    private final NodeScenario scenario = new NodeScenario(3);
+
+    @Test
+    void timedOutRemovalHasUnknownOutcome() {
+        SimulatedMember leader = scenario.leader();
+        SimulatedMember removed = scenario.followers().get(0);
+        scenario.network = (to, message) -> false;
+        CompletableFuture<JoinOutcome> removal = new CompletableFuture<>();
+        leader.core
+                .membership
+                .requests()
+                .add(Admin.Kind.REMOVE, removed.name, "", false, removal, leader.now() + 100_000_000L, leader.now());
+        scenario.within(2, removal::isDone);
+        scenario.network = (to, message) -> true;
+        scenario.within(
+                30,
+                () -> leader.core.consensus.configuration().members().size() == 2
+                        && leader.core.consensus.configurationCommitted());
+        assertThat(removal.handle((done, failure) -> failure).join()).isInstanceOf(OutcomeUnknownException.class);
+    }
+
+    @Test
+    void leaderRemovalWaitsForSuccessorToContactPeers() {
+        SimulatedMember leader = scenario.leader();
+        SimulatedMember next = scenario.followers().get(0);
+        SimulatedMember slow = scenario.followers().get(1);
+        scenario.network = (to, message) -> to != slow;
+        scenario.awaitResult(scenario.send(leader, 10, 5)); // so that the slow member is not chosen as the next leader
+
+        CompletableFuture<JoinOutcome> removal = scenario.requestChange(next, Admin.Kind.REMOVE, leader, 10);
+        scenario.within(1, next.core::ready);
+        for (int i = 0; i < 30; i++) {
+            scenario.step();
+        }
+        assertThat(removal).isNotDone();
+        scenario.network = (to, message) -> true;
+        scenario.within(5, removal::isDone);
+
+        assertThat(removal).isCompleted();
+        assertThat(members(next)).isEqualTo(2);
+    }
+
+    /** One member's Raft port is closed: it can send but receives nothing, so it cannot become leader. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2})
+    void leaderIsRemovedDespiteUnreachableMember(int which) {
+        NodeScenario four = new NodeScenario(4);
+        SimulatedMember leader = four.leader();
+        SimulatedMember unreachable = four.followers().get(which);
+        four.network = (to, message) -> to != unreachable;
+
+        CompletableFuture<JoinOutcome> removal = four.requestChange(leader, Admin.Kind.REMOVE, leader, 10);
+        four.within(10, removal::isDone);
+
+        assertThat(removal).isCompleted();
+        assertThat(members(four.leader())).isEqualTo(3);
+    }
+
+    /** The member responds to the leader, so only its election attempt reveals that it cannot become leader. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2})
+    void leaderIsRemovedDespitePartiallyConnectedMember(int which) {
+        NodeScenario four = new NodeScenario(4);
+        SimulatedMember leader = four.leader();
+        SimulatedMember unreachable = four.followers().get(which);
+        four.nodes.members.stream()
+                .filter(m -> m != leader && m != unreachable)
+                .forEach(m -> four.nodes.network.cut(m.slot, unreachable.slot));
+
+        CompletableFuture<JoinOutcome> removal = four.requestChange(leader, Admin.Kind.REMOVE, leader, 20);
+        four.within(20, removal::isDone);
+
+        assertThat(removal).isCompleted();
+    }
+
+    /** The reachable count tells operators how many more members may fail. */
+    @Test
+    void unresponsiveMemberIsReportedUnreachable() {
+        SimulatedMember leader = scenario.leader();
+        SimulatedMember unreachable = scenario.followers().get(0);
+        var published = new PublishedStatus(new CoreStatusSource(leader.core));
+        scenario.network = (to, message) -> to != unreachable;
+        scenario.advance(5);
+        published.publish(leader.now(), true);
+
+        assertThat(published.status().members())
+                .filteredOn(m -> !m.reachable())
+                .extracting(MemberStatus::id)
+                .containsExactly(unreachable.name);
+        assertThat(published.status().figures()).containsEntry(NodeFigure.VOTERS_REACHABLE.key(), 2.0);
+    }
+
+    @Test
+    void removalThatWouldLoseQuorumIsRejectedBeforeTimeout() {
+        SimulatedMember leader = scenario.leader();
+        SimulatedMember dead = scenario.followers().get(0);
+        SimulatedMember alive = scenario.followers().get(1);
+        scenario.nodes.crash(dead, false);
+        scenario.advance(5);
+
+        CompletableFuture<JoinOutcome> removal = scenario.requestChange(leader, Admin.Kind.REMOVE, alive, 10);
+        scenario.within(3, removal::isDone);
+
+        assertThat(removal.handle((done, failure) -> failure).join()).hasMessageContaining("bring members back first");
+        assertThat(members(leader)).isEqualTo(3);
+    }
+
+    @Test
+    void removalCancelsPendingJoin() {
+        assertRemovalCancelsJoin(false);
+    }
+
+    @Test
+    void removalCancelsRetriedJoin() {
+        assertRemovalCancelsJoin(true);
+    }
+
+    private void assertRemovalCancelsJoin(boolean dropFirstResponse) {
+        SimulatedMember leader = scenario.leader();
+        SimulatedMember via = scenario.followers().get(0);
+        SimulatedMember newcomer = scenario.nodes.join(new Begin.AwaitJoin());
+        AtomicBoolean dropsResponse = new AtomicBoolean(dropFirstResponse);
+        // The new node identifies itself and receives nothing else, so it remains a lagging learner.
+        scenario.network = (to, message) -> to == newcomer
+                ? message instanceof PeerMessage.Hello
+                : !(message instanceof PeerMessage.AdminResponse && dropsResponse.getAndSet(false));
+        CompletableFuture<JoinOutcome> join = scenario.requestChange(via, Admin.Kind.JOIN, newcomer, 30);
+        scenario.within(5, () -> members(leader) == 4);
+
+        CompletableFuture<JoinOutcome> removal = scenario.requestChange(leader, Admin.Kind.REMOVE, newcomer, 10);
+        scenario.within(10, removal::isDone);
+        scenario.advance(30);
+
+        assertThat(removal).isCompleted();
+        assertThat(dropsResponse).isFalse();
+        assertThat(members(leader)).isEqualTo(3);
+        assertThat(join.handle((done, failure) -> failure).join())
+                .isInstanceOfSatisfying(
+                        MembershipException.class, e -> assertThat(e.reason()).isEqualTo(Reason.CONFLICT))
+                .isInstanceOfSatisfying(
+                        MembershipException.class,
+                        e -> assertThat(e.errorCause().code()).isEqualTo(ErrorCode.JOIN_CANCELLED))
+                .hasMessageContaining("its removal was asked for after this join");
+    }
+
+    /**
+     * The node retries its join every second, as an embedded node does, and would rejoin at once unless it is notified.
+     */
+    @Test
+    void nodeRemovedWhileJoiningStaysOutUntilReadded() {
+        SimulatedMember leader = scenario.leader();
+        SimulatedMember newcomer = scenario.nodes.join(new Begin.Join(leader.address));
+        scenario.network = (to, message) ->
+                to != newcomer || message instanceof PeerMessage.Hello || message instanceof PeerMessage.AdminResponse;
+        scenario.within(5, () -> members(leader) == 4);
+
+        CompletableFuture<JoinOutcome> removal = scenario.requestChange(leader, Admin.Kind.REMOVE, newcomer, 10);
+        scenario.within(10, removal::isDone);
+        scenario.network = (to, message) -> true;
+        scenario.advance(10);
+        assertThat(members(leader)).isEqualTo(3);
+
+        CompletableFuture<JoinOutcome> rejoin = scenario.requestChange(leader, Admin.Kind.JOIN, newcomer, 10);
+        scenario.within(10, rejoin::isDone);
+        assertThat(rejoin).isCompletedWithValue(JoinOutcome.VOTER);
+    }
+
+    /** Like the server launcher, the caller joins through a member and has just received CATCHING_UP. */
+    @Test
+    void removalBetweenJoinRequestsTakesEffect() {
+        SimulatedMember leader = scenario.leader();
+        SimulatedMember newcomer = scenario.nodes.join(new Begin.AwaitJoin());
+        scenario.network = (to, message) -> to != newcomer || message instanceof PeerMessage.Hello;
+        CompletableFuture<JoinOutcome> join = scenario.requestChange(leader, Admin.Kind.JOIN, newcomer, 2);
+        scenario.within(5, join::isDone);
+        assertThat(join).isCompletedWithValue(JoinOutcome.CATCHING_UP);
+
+        CompletableFuture<JoinOutcome> removal = scenario.requestChange(leader, Admin.Kind.REMOVE, newcomer, 10);
+        scenario.within(10, removal::isDone);
+        CompletableFuture<JoinOutcome> next =
+                scenario.requestChange(scenario.followers().get(0), Admin.Kind.JOIN, newcomer, 10);
+        scenario.within(10, next::isDone);
+
+        assertThat(next.handle((done, failure) -> failure).join())
+                .hasMessageContaining("its removal was asked for after");
+        assertThat(members(leader)).isEqualTo(3);
+    }
+
+    /** Reporting "unknown member, not applied" would be wrong, because the removal cancelled the join. */
+    @Test
+    void removalThatOnlyCancelsJoinSucceeds() {
+        SimulatedMember leader = scenario.leader();
+        SimulatedMember newcomer = scenario.nodes.join(new Begin.AwaitJoin());
+        scenario.network = (to, message) -> to != newcomer;
+        CompletableFuture<JoinOutcome> join = scenario.requestChange(leader, Admin.Kind.JOIN, newcomer, 10);
+        scenario.step();
+
+        CompletableFuture<JoinOutcome> removal = scenario.requestChange(leader, Admin.Kind.REMOVE, newcomer, 10);
+        scenario.within(1, () -> removal.isDone() && join.isDone());
+
+        assertThat(join).isCompletedExceptionally();
+        assertThat(removal).isCompleted();
+    }
+
+    /** Its session ended with its membership, so its commands will never be applied and callers may retry elsewhere. */
+    @Test
+    void inFlightCallsOfRemovedMemberFailFast() {
+        SimulatedMember leader = scenario.leader();
+        SimulatedMember removed = scenario.followers().get(0);
+        scenario.awaitResult(scenario.send(removed, 10, 5));
+        scenario.network = (to, message) -> !(message instanceof PeerMessage.Forward);
+        CompletableFuture<Result> send = scenario.send(removed, 10, 60);
+        scenario.advance(1);
+        CompletableFuture<JoinOutcome> removal = scenario.requestChange(leader, Admin.Kind.REMOVE, removed, 10);
+        scenario.within(10, removal::isDone);
+        scenario.within(3, send::isDone);
+
+        assertThat(send.handle((done, failure) -> failure).join())
+                .isInstanceOf(NoLeaderException.class)
+                .hasMessageContaining("was removed from its cluster");
+    }
+
+    /** If every retry were forwarded, two removed members would send each other hundreds of requests per second. */
+    @Test
+    void retriedRequestIsForwardedOnce() {
+        SimulatedMember leader = scenario.leader();
+        AtomicInteger forwarded = new AtomicInteger();
+        scenario.network = (to, message) -> {
+            boolean lost = to == leader && message instanceof Admin;
+            forwarded.addAndGet(lost ? 1 : 0);
+            return !lost;
+        };
+        scenario.nodes.join(new Begin.Join(scenario.followers().get(0).address));
+        scenario.advance(9);
+
+        assertThat(forwarded).satisfies(n -> assertThat(n.get()).isBetween(10, 20)); // twice per second
+    }
+
+    private enum AfterRemoval {
+        THE_LEADER_DIED,
+        IT_WAS_STARTED_AGAIN,
+        A_NODE_LEADS_THAT_IT_DOES_NOT_KNOW
+    }
+
+    /** The removed member may be the only address that the new node knows. */
+    @ParameterizedTest
+    @EnumSource
+    void nodeJoinsThroughRemovedMember(AfterRemoval afterRemoval) {
+        NodeScenario five = new NodeScenario(5);
+        SimulatedMember removed = five.followers().get(0);
+        CompletableFuture<JoinOutcome> removal = five.requestChange(five.leader(), Admin.Kind.REMOVE, removed, 10);
+        five.within(10, removal::isDone);
+        five.advance(1);
+        switch (afterRemoval) {
+            case THE_LEADER_DIED -> five.nodes.crash(five.leader(), false);
+            case IT_WAS_STARTED_AGAIN -> restart(five, removed);
+            case A_NODE_LEADS_THAT_IT_DOES_NOT_KNOW -> {
+                SimulatedMember known = five.leader();
+                SimulatedMember unknown = five.nodes.join(new Begin.Join(known.address));
+                five.within(10, () -> isVoter(five, unknown));
+                known.core.membership.reachability().transferLeadership(unknown.incarnation()::equals, known.now());
+                five.within(5, () -> five.leaderOrNull() == unknown);
+                five.nodes.crash(known, false);
+            }
+        }
+
+        assertJoinsThrough(five, removed);
+    }
+
+    @Test
+    void nodeJoinsThroughMemberUnawareOfItsRemoval() {
+        SimulatedMember offline = scenario.followers().get(0);
+        scenario.nodes.crash(offline, false);
+        CompletableFuture<JoinOutcome> removal =
+                scenario.requestChange(scenario.leader(), Admin.Kind.REMOVE, offline, 10);
+        scenario.within(10, removal::isDone);
+        scenario.advance(5);
+        scenario.nodes.start(offline);
+
+        assertJoinsThrough(scenario, offline);
+    }
+
+    /** The entry that added the member has been compacted, so only its snapshot shows that it was a member. */
+    @Test
+    void removedMemberStaysOutAfterRestartFromSnapshot() {
+        SimulatedMember removed = scenario.followers().get(0);
+        for (int i = 0; i < 60; i++) {
+            scenario.awaitResult(scenario.send(scenario.leader(), 2_000, 10));
+        }
+        scenario.awaitResult(scenario.submit(scenario.leader(), new Command.Purge(NodeScenario.QUEUE), 10));
+        removed.core.snapshots.take();
+        scenario.within(30, () -> removed.core.log.firstIndex() > 1);
+        scenario.advance(5);
+        CompletableFuture<JoinOutcome> removal =
+                scenario.requestChange(scenario.leader(), Admin.Kind.REMOVE, removed, 10);
+        scenario.within(10, removal::isDone);
+        scenario.advance(1);
+        removed.begin = new Begin.Join(scenario.leader().address);
+        restart(scenario, removed);
+        scenario.advance(10);
+
+        assertThat(members(scenario.leader())).isEqualTo(2);
+    }
+
+    private static void restart(NodeScenario scenario, SimulatedMember m) {
+        scenario.nodes.crash(m, false);
+        scenario.nodes.start(m);
+    }
+
+    private static void assertJoinsThrough(NodeScenario scenario, SimulatedMember via) {
+        SimulatedMember newcomer = scenario.nodes.join(new Begin.Join(via.address));
+        scenario.within(10, () -> isVoter(scenario, newcomer));
+    }
+
+    private static boolean isVoter(NodeScenario scenario, SimulatedMember m) {
+        SimulatedMember leader = scenario.leaderOrNull();
+        return leader != null && leader.core.consensus.configuration().isVoter(m.incarnation());
+    }
+
+    private static int members(SimulatedMember leader) {
+        return leader.core.consensus.configuration().members().size();
+    }
+}

@@ -1,0 +1,295 @@
+package io.raftqueue.internal.engine.replica;
+
+import static io.raftqueue.internal.engine.replica.NodeScenario.QUEUE;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.OverloadedException;
+import io.raftqueue.internal.engine.log.disk.SimulatedDisk.Fault;
+import io.raftqueue.internal.engine.net.PeerMessage.BodyRequest;
+import io.raftqueue.internal.engine.net.PeerMessage.BodyResponse;
+import io.raftqueue.internal.model.command.Command;
+import io.raftqueue.internal.model.command.DeliveryCommand;
+import io.raftqueue.internal.model.command.MessageBody;
+import io.raftqueue.internal.model.command.MessageCodec;
+import io.raftqueue.internal.model.command.Result;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Whole members find damage, and repair it from each other. */
+@Tag("deterministic")
+class RepairScenariosTest {
+    private static final int MESSAGES = 30;
+
+    private NodeScenario scenario;
+    private SimulatedMember leader;
+    private SimulatedMember follower;
+
+    private void start(int voters) {
+        scenario = new NodeScenario(voters, 1 << 20);
+        leader = scenario.leader();
+        follower = voters == 1 ? leader : scenario.followers().get(0);
+    }
+
+    private void fill() {
+        send(1, MESSAGES);
+    }
+
+    private void send(int firstId, int lastId) {
+        for (int id = firstId; id <= lastId; id++) {
+            byte[] payload = payload(id).getBytes(StandardCharsets.US_ASCII);
+            var body = new MessageBody(payload, "text/plain", Map.of(), 0, null);
+            scenario.awaitResult(scenario.submit(leader, new Command.Send(QUEUE, body), 60));
+        }
+    }
+
+    private void startFilled(int voters) {
+        start(voters);
+        fill();
+    }
+
+    private static String payload(int id) {
+        return "order " + id + ".".repeat(400);
+    }
+
+    private static void flip(SimulatedMember member, int id) {
+        for (String name : member.disk.list()) {
+            int at = new String(member.disk.bytes(name), StandardCharsets.ISO_8859_1).indexOf(payload(id));
+            if (at >= 0) {
+                member.disk.flip(name, at, 1);
+                return;
+            }
+        }
+        throw new AssertionError(member.name + " lacks message " + id);
+    }
+
+    private static boolean isDamaged(SimulatedMember member) {
+        return member.core.log.damage().status().exists();
+    }
+
+    private void awaitDamage(SimulatedMember member) {
+        scenario.within(30, () -> isDamaged(member));
+    }
+
+    private void assertHeals(SimulatedMember member) {
+        scenario.within(60, () -> !isDamaged(member) && member.core.state.isUpToDate());
+        long uid = member.core.state().stats(QUEUE).uid();
+        for (int id = 1; id <= MESSAGES; id++) {
+            assertThat(MessageCodec.decode(member.core.log.body(uid, id)).payload())
+                    .asString(StandardCharsets.US_ASCII)
+                    .isEqualTo(payload(id));
+        }
+    }
+
+    @AfterEach
+    void noMemberHasStopped() {
+        assertThat(scenario.nodes.violations).isEmpty();
+    }
+
+    @Test
+    void takesAndLeasesWaitForTheRepairWhileTheMemberStillAcknowledges() {
+        startFilled(3);
+        scenario.network = (to, message) -> !(message instanceof BodyResponse);
+        flip(follower, 1);
+        awaitDamage(follower);
+        scenario.within(5, () -> leader.core.membership.damage().isVoterDamagedBesides(leader.incarnation()));
+
+        CompletableFuture<Result> impatient = scenario.submit(follower, new Command.Take(QUEUE, 1), 2);
+        CompletableFuture<Result> lease =
+                scenario.submit(follower, new DeliveryCommand.Lease(QUEUE, 1, 0, 600_000, 7), 100);
+        scenario.nodes.crash(scenario.followers().get(1), false);
+        scenario.awaitResult(scenario.send(follower, 10, 5));
+        scenario.awaitResult(scenario.submit(follower, new Command.Take("other", 1), 5));
+        scenario.advance(3);
+        assertThat(impatient)
+                .failsWithin(Duration.ZERO)
+                .withThrowableThat()
+                .havingCause()
+                .isInstanceOf(OverloadedException.class)
+                .withMessageContaining("not applied: this node is repairing damaged files");
+        assertThat(lease).isNotDone();
+
+        scenario.network = (to, message) -> true;
+        assertThat(((Result.Leased) scenario.awaitResult(lease)).firstId()).isOne();
+        assertHeals(follower);
+        scenario.within(10, () -> !leader.core.membership.damage().isVoterDamagedBesides(leader.incarnation()));
+    }
+
+    @Test
+    void aLeaderThatFindsDamageInEntriesForAFollowerRepairsItAndSendsASnapshot() {
+        start(3);
+        scenario.nodes.crash(follower, false);
+        fill();
+        flip(leader, 2);
+        follower.start();
+
+        awaitDamage(leader);
+        assertHeals(leader);
+        assertHeals(follower);
+        assertThat(follower.core.log.snapshotIndex()).isPositive();
+        assertThat(scenario.leader()).isSameAs(leader);
+    }
+
+    /** The leader's log begins after the follower's, so it cannot confirm the entries that the follower has to apply again. */
+    @Test
+    void aRestartedFollowerSuppliesBodiesToTheLeaderWhoseSnapshotItNeeds() {
+        start(3);
+        SimulatedMember third = scenario.followers().get(1);
+        send(1, 2);
+        scenario.advance(4); // until the follower has recorded the commit
+        scenario.nodes.crash(follower, false);
+        follower.disk = follower.disk.killed();
+        send(3, MESSAGES);
+        scenario.network = (to, message) -> !(message instanceof BodyResponse);
+        flip(leader, 2);
+        awaitDamage(leader);
+        scenario.advance(1);
+        scenario.nodes.crash(third, false);
+
+        scenario.network = (to, message) -> true;
+        follower.start();
+        assertHeals(leader);
+        assertHeals(follower);
+    }
+
+    /** Such a leader commits nothing until it has sent a snapshot, for which it needs its bodies. */
+    @Test
+    void aMemberThatHasDiscardedItsBodiesFetchesThemIfItIsElected() {
+        start(3);
+        SimulatedMember discarding = scenario.followers().get(1);
+        fill();
+        scenario.advance(4); // until the follower has recorded the commit
+        scenario.nodes.crash(follower, false);
+        follower.disk = follower.disk.killed();
+        for (int i = 0; i < MESSAGES; i++) {
+            var body = new MessageBody(new byte[400], "", Map.of(), 0, null);
+            scenario.awaitResult(scenario.submit(leader, new Command.Send("other", body), 60));
+        }
+        scenario.awaitResult(scenario.submit(leader, new Command.Take("other", MESSAGES), 60));
+        scenario.advance(1);
+        discarding.core.snapshots.take();
+        scenario.nodes.crash(leader, false);
+        scenario.advance(3);
+        discarding.core.log.discardBodies();
+
+        follower.start();
+        assertHeals(discarding);
+        assertHeals(follower);
+    }
+
+    @Test
+    void anIdleMemberReplacesItsDamagedSnapshot() {
+        startFilled(3);
+        scenario.advance(1);
+        follower.core.snapshots.take();
+        scenario.advance(1);
+        String damaged = "snapshot-%012d.snap".formatted(follower.core.log.lastIndex());
+        follower.disk.flip(damaged, 80, 1);
+
+        scenario.within(30, () -> !follower.disk.list().contains(damaged));
+        scenario.nodes.crash(follower, true);
+        follower.start();
+        assertHeals(follower);
+    }
+
+    /** The leader can commit no later entry for a new snapshot, because that needs the follower. */
+    @Test
+    void aLeaderReplacesTheDamagedSnapshotThatItsOnlyLiveFollowerNeeds() {
+        start(3);
+        SimulatedMember third = scenario.followers().get(1);
+        scenario.nodes.crash(follower, false);
+        fill();
+        flip(leader, 2); // the repair lets the leader's log begin after the follower's
+        awaitDamage(leader);
+        assertHeals(leader);
+        leader.core.snapshots.take();
+        scenario.advance(1);
+        scenario.nodes.crash(third, false);
+        leader.disk.flip("snapshot-%012d.snap".formatted(leader.core.log.lastIndex()), 80, 1);
+
+        follower.start();
+        assertHeals(follower);
+        assertThat(leader.core.log.damage().isSnapshotDamaged()).isFalse();
+        scenario.nodes.crash(leader, true);
+        leader.start();
+        assertHeals(leader);
+    }
+
+    @Test
+    void discardedBodiesAreFetchedIfNoSnapshotComes() {
+        startFilled(3);
+        follower.core.snapshots.take();
+        scenario.advance(1);
+        follower.core.log.discardBodies();
+        assertThat(follower.core.log.damage().status().bodies()).isPositive();
+        assertHeals(follower);
+    }
+
+    @Test
+    void aSingleMemberRunsUntilACallNeedsADamagedMessage() {
+        startFilled(1);
+        flip(leader, 3);
+        awaitDamage(leader);
+        scenario.advance(5);
+        assertThat(leader.core.log.damage().status().bodies()).isOne();
+
+        scenario.nodes.toleratesStops = true;
+        var taken = (Result.Taken) scenario.awaitResult(scenario.submit(leader, new Command.Take(QUEUE, 3), 5));
+        assertThat(leader.core.log.body(taken.bodyQueue(), 2)).isNotNull();
+        scenario.nodes.run(leader, () -> leader.core.log.body(taken.bodyQueue(), 3));
+        assertThat(scenario.nodes.stops).singleElement().asString().contains("is damaged");
+    }
+
+    @Test
+    void olderMembersAreNotAsked() {
+        start(3);
+        for (SimulatedMember member : List.of(leader, scenario.followers().get(1))) {
+            member.formatLevel = 10;
+            member.sendsReports = false;
+        }
+        fill();
+        scenario.network = (to, message) -> {
+            assertThat(message).isNotInstanceOf(BodyRequest.class);
+            return true;
+        };
+        flip(follower, 3);
+        awaitDamage(follower);
+        scenario.advance(5);
+        assertThat(follower.core.log.damage().isRepairable()).isFalse();
+        assertThat(follower.core.log.damage().status().bodies()).isOne();
+    }
+
+    @Test
+    @Tag("gate")
+    void aRepairSurvivesAPowerCutAtEveryOperation() {
+        boolean cut = true;
+        for (int operation = 1; cut; operation++) {
+            startFilled(3);
+            follower.core.snapshots.take();
+            scenario.advance(1);
+            long acknowledged = follower.core.log.durableIndex();
+            long term = follower.core.log.term();
+            flip(follower, 2);
+            follower.disk.faultIn(operation, Fault.POWER_CUT);
+            scenario.within(30, () -> !follower.up || isDamaged(follower));
+            scenario.within(60, () -> !follower.up || !isDamaged(follower));
+            cut = !follower.up;
+            if (cut) {
+                follower.start();
+                assertThat(follower.core.log.lastIndex()).isGreaterThanOrEqualTo(acknowledged);
+                assertThat(follower.core.log.term()).isEqualTo(term);
+                scenario.advance(1);
+            } else {
+                follower.disk.faultIn(0, Fault.POWER_CUT);
+                assertThat(operation).isGreaterThan(20);
+            }
+            assertHeals(follower);
+            noMemberHasStopped();
+        }
+    }
+}

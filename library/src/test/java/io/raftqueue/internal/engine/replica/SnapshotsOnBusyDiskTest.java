@@ -1,0 +1,145 @@
+package io.raftqueue.internal.engine.replica;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
+import io.raftqueue.internal.engine.replica.status.PublishedStatus;
+import io.raftqueue.internal.model.command.Command;
+import io.raftqueue.internal.model.command.MessageBody;
+import io.raftqueue.internal.model.command.SendingCommand;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Snapshots, hashes and rewrites while the threads that do them are busy or fail. */
+@Tag("deterministic")
+class SnapshotsOnBusyDiskTest {
+    private final NodeScenario scenario = new NodeScenario(1);
+
+    private void send(SimulatedMember at, String queue, int count) {
+        MessageBody body = new MessageBody(new byte[1_000], "application/octet-stream", Map.of(), 0, null);
+        for (int i = 0; i < count; i++) {
+            scenario.awaitResult(scenario.submit(at, new Command.Send(queue, body), 20));
+        }
+    }
+
+    @Test
+    void memberAppliesWhileItsSnapshotIsWritten() {
+        SimulatedMember node = scenario.leader();
+        send(node, "default", 3);
+        CompletableFuture<Void> written = node.core.snapshots.take();
+        Runnable writing = node.diskTasks.removeLast();
+        long applied = node.core.state().appliedIndex();
+
+        scenario.awaitResult(scenario.send(node, 8, 10));
+
+        assertThat(written).isNotDone();
+        writing.run();
+        assertThat(written).isCompleted();
+        assertThat(node.core.log.snapshotIndex()).isEqualTo(applied);
+
+        node.crash(false);
+        node.start();
+        scenario.within(30, () -> scenario.leaderOrNull() != null);
+        assertThat(node.core.stateWatcher.of("default").depth()).isEqualTo(4);
+    }
+
+    /** Hashing a million delayed messages takes a third of a second. */
+    @Test
+    void largeStateIsHashedOnEncodingThread() {
+        SimulatedMember node = scenario.leader();
+        MessageBody body = new MessageBody(new byte[1], "application/octet-stream", Map.of(), 0, null);
+        var delayed = new SendingCommand.OutgoingMessage(body, 1_000_000, -1);
+        scenario.awaitResult(scenario.submit(
+                node, new SendingCommand.SendEach("default", Collections.nCopies(50_000, delayed)), 20));
+        PublishedStatus published = new PublishedStatus(new CoreStatusSource(node.core));
+        long applied = node.core.state().appliedIndex();
+
+        published.publish(node.core.now() + TimeUnit.SECONDS.toNanos(1), true);
+        assertThat(published.status().stats()).containsEntry("state_hash_index", "0");
+        node.encodings.remove().run();
+        node.raftTasks.removeLast().run();
+
+        assertThat(published.status().stats()).containsEntry("state_hash_index", "" + applied);
+    }
+
+    /** The snapshot is retried twice per second while messages are taken. */
+    @Test
+    void fullDiskIsLoggedOnce() {
+        SimulatedMember node = scenario.leader();
+        try (var lines = new LoggedLines(SnapshotSchedule.class)) {
+            node.disk.rejectFilesWithPrefix("snapshot-");
+            for (int i = 0; i < 5; i++) {
+                send(node, "default", 1);
+                CompletableFuture<Void> failed = node.core.snapshots.take();
+                scenario.within(10, failed::isDone);
+                assertThat(failed).isCompletedExceptionally();
+            }
+            assertThat(lines.drain())
+                    .singleElement()
+                    .asString()
+                    .contains("not enough disk space for a snapshot in /simulated");
+            node.disk.rejectFilesWithPrefix("none");
+            CompletableFuture<Void> written = node.core.snapshots.take();
+            scenario.within(10, written::isDone);
+            assertThat(written).isCompleted();
+            assertThat(lines.drain()).isEmpty();
+        }
+    }
+
+    @Test
+    void snapshotFailsOnOutOfMemory() {
+        SimulatedMember node = scenario.leader();
+        send(node, "default", 1);
+        CompletableFuture<Void> snapshot = node.core.snapshots.take();
+        node.disk.faultIn(1, SimulatedDisk.Fault.NO_MEMORY);
+        scenario.within(10, snapshot::isDone);
+        assertThat(snapshot).isCompletedExceptionally();
+    }
+
+    /** The leader rewrites old messages so that the log can delete the settled ones after them. */
+    @Test
+    void rewriteResumesAfterOutOfMemory() {
+        SimulatedMember node = scenario.leader();
+        MessageBody old = new MessageBody(new byte[500], "application/octet-stream", Map.of(), 0, null);
+        var delayed = new SendingCommand.OutgoingMessage(old, 1_000_000, -1);
+        scenario.awaitResult(scenario.submit(node, new SendingCommand.SendEach("default", List.of(delayed)), 20));
+        node.noMemoryForBodies = true;
+        for (int i = 0; i < 10; i++) {
+            send(node, "default", 1);
+            scenario.awaitResult(scenario.submit(node, new Command.Take("default", 1, 0), 20));
+        }
+        scenario.advance(10);
+        assertThat(node.core.state().findPinningBodies(4096, 10)).isNotEmpty();
+        node.noMemoryForBodies = false;
+        scenario.within(20, () -> node.core.state().findPinningBodies(4096, 10).isEmpty());
+    }
+
+    @Test
+    void nodeRestartsAfterQueueWasDeletedBetweenSnapshots() {
+        SimulatedMember node = scenario.leader();
+        send(node, "default", 1);
+        CompletableFuture<Void> first = node.core.snapshots.take();
+        Runnable writeFirst = node.diskTasks.removeLast();
+        send(node, "temporary", 50);
+        send(node, "default", 20);
+        CompletableFuture<Void> second = node.core.snapshots.take();
+        Runnable writeSecond = node.diskTasks.removeLast();
+        scenario.awaitResult(scenario.submit(node, new Command.DeleteQueue("temporary"), 20));
+        writeFirst.run();
+        writeSecond.run();
+        scenario.advance(60);
+        assertThat(first).isCompleted();
+        assertThat(second).isCompleted();
+
+        node.crash(false);
+        node.start();
+
+        scenario.within(30, () -> scenario.leaderOrNull() != null);
+        assertThat(node.core.stateWatcher.of("default").depth()).isEqualTo(21);
+    }
+}

@@ -1,0 +1,84 @@
+package io.raftqueue.internal.engine.replica;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.internal.engine.consensus.InternalEntryCodec;
+import io.raftqueue.internal.engine.consensus.RaftMessage;
+import io.raftqueue.internal.engine.net.PeerMessage;
+import io.raftqueue.internal.engine.replica.runtime.ReplicasFixture;
+import io.raftqueue.internal.model.command.Command;
+import io.raftqueue.internal.model.command.Result;
+import io.raftqueue.internal.model.command.SendingCommand;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * A single voter remains leader after a stall. Commands forwarded by a learner must then follow the new no-op, like its
+ * own.
+ */
+@Tag("deterministic")
+class StalledSingleVoterTest {
+    private static boolean isResponse(PeerMessage message) {
+        return message instanceof PeerMessage.Consensus c
+                && (c.envelope().message() instanceof RaftMessage.AppendResponse
+                        || c.envelope().message() instanceof RaftMessage.HeartbeatResponse);
+    }
+
+    @Test
+    void messageFromLearnerGetsFullTtl() {
+        NodeScenario scenario = new NodeScenario(1);
+        SimulatedMember leader = scenario.leader();
+        scenario.advance(1);
+        SimulatedMember learner = scenario.nodes.join();
+        scenario.network =
+                (to, message) -> !(isResponse(message) && learner.core.session.canSend()); // prevents promotion
+        scenario.within(30, learner.core.session::canSend);
+        assertThat(leader.core.consensus.configuration().voters()).hasSize(1);
+        leader.paused = true;
+        scenario.advance(60);
+        var sending = new SendingCommand.OutgoingMessage(ReplicasFixture.body("a"), -1, 30_000);
+        CompletableFuture<Result> sent =
+                scenario.submit(learner, new SendingCommand.SendEach(NodeScenario.QUEUE, List.of(sending)), 30);
+        scenario.step();
+        leader.paused = false;
+        while (scenario.nodes.network.pending(
+                learner.slot, leader.slot)) { // as on the Raft thread: tasks first, then the tick
+            PeerMessage.Envelope queued = scenario.nodes.network.poll(learner.slot, leader.slot, false);
+            if (!isResponse(queued.message())) {
+                leader.receive(queued);
+            }
+        }
+        leader.tick();
+        scenario.network = (to, message) -> true;
+        assertThat(scenario.awaitResult(sent)).isInstanceOf(Result.SentEach.class);
+
+        Result taken = scenario.awaitResult(scenario.submit(leader, new Command.Take(NodeScenario.QUEUE, 1), 30));
+
+        assertThat(((Result.Taken) taken).count()).isEqualTo(1);
+    }
+
+    /** The no-op that adds the stall to the wall clock must wait for disk space. The stall is no clock step meanwhile. */
+    @Test
+    void delayElapsesDuringStallOnFullDisk() {
+        NodeScenario scenario = new NodeScenario(1);
+        SimulatedMember node = scenario.leader();
+        var sending = new SendingCommand.OutgoingMessage(ReplicasFixture.body("a"), 600_000, -1);
+        scenario.awaitResult(scenario.submit(node, new SendingCommand.SendEach("delayed", List.of(sending)), 30));
+        node.disk.capacity(0);
+        for (int sent = 0; node.core.log.hasSpaceFor(InternalEntryCodec.noOp().length); sent++) {
+            assertThat(sent).as("sends until the disk is full").isLessThan(20_000);
+            var unused = scenario.send(node, 200, 1);
+            scenario.step();
+        }
+        scenario.nodes.now += 600_000 * SimulatedNodes.MILLI;
+        scenario.advance(2);
+        node.disk.capacity(Long.MAX_VALUE / 4);
+        scenario.advance(2);
+
+        Result taken = scenario.awaitResult(scenario.submit(node, new Command.Take("delayed", 1), 30));
+
+        assertThat(((Result.Taken) taken).count()).isEqualTo(1);
+    }
+}

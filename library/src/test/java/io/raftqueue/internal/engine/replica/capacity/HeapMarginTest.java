@@ -1,0 +1,131 @@
+package io.raftqueue.internal.engine.replica.capacity;
+
+import static io.raftqueue.internal.model.command.Subscriptions.subscribe;
+import static io.raftqueue.internal.model.command.Subscriptions.subscriber;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.ErrorCause;
+import io.raftqueue.ErrorCode;
+import io.raftqueue.internal.base.heap.HeapBudget;
+import io.raftqueue.internal.model.command.Command;
+import io.raftqueue.internal.model.command.ConfigureOptions;
+import io.raftqueue.internal.model.command.QueueMetadata;
+import io.raftqueue.internal.model.command.SendingCommand;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Who can still send when large queues and tenants have left only the margin of the heap. */
+@Tag("deterministic")
+class HeapMarginTest extends SmallHeapFixture {
+    @ParameterizedTest
+    @ValueSource(ints = {20, 200})
+    void anyNumberOfLargeTenantsLeavesRoomForANewOne(int tenants) {
+        fillWithTenants("q", tenants, 10);
+        fillWithTenants("q", tenants, 1);
+
+        assertThat(rejection(sendAs("new", 10))).isNull();
+        assertThat(rejection(sendAs("large19", 1)).errorCause())
+                .isEqualTo(ErrorCause.of(ErrorCode.TENANT_HEAP_FULL, "q", "large19"));
+    }
+
+    @Test
+    void largeBatchesToEmptyQueuesLeaveTheMarginToSmallTenants() {
+        fillWithLabelsExcept(200_000);
+        fillWithTenants("q", 2, 100);
+
+        for (int queue = 1; queue < 12; queue++) {
+            Command batch = new SendingCommand.SendEach("idle" + queue, Collections.nCopies(2_500, delayed()));
+            if (!isRejected(batch)) {
+                apply(batch);
+            }
+        }
+
+        assertThat(rejection(sendAs("new", 1))).isNull();
+        assertThat(rejection(keyed("idle0", 0))).isNull();
+    }
+
+    /** The first tables of ten queues take far more than a message, and the publisher cannot split its request. */
+    @Test
+    void aPublishToEmptySubscribersFitsIntoTheMargin() {
+        apply(subscribe("t", 10));
+        fillWithLabelsExcept(200_000);
+        fillWithTenants("q", 2, 100);
+        for (int tenant = 0; !isRejected(sendAs("small" + tenant, 20)); tenant++) {
+            apply(sendAs("small" + tenant, 20));
+        }
+        for (int queue = 0; queue < 12; queue++) {
+            fillWithTenants("idle" + queue, 1, 100);
+        }
+
+        assertThat(isRejected(new SendingCommand.SendEach("s0", Collections.nCopies(1_500, delayed()))))
+                .as("a batch of the same size")
+                .isTrue();
+        assertThat(rejection(new SendingCommand.SendEach("t", List.of(ofTenant("new")))))
+                .isNull();
+    }
+
+    /** The topic holds the keys, and is the largest of the queues that a send grows. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void smallQueuesThatUseTheirOverdraftLeaveRoomForASmallTenant(boolean withKeys) {
+        apply(subscribe("t", subscriber("q", false)));
+        fillWithLabelsExcept(20_000);
+        int sent = 0;
+        for (long before = -1; before < serial; ) {
+            before = serial;
+            for (int tenant = 0; tenant < 8; tenant++) {
+                Command send = withKeys
+                        ? keyedAs("large" + tenant, sent++)
+                        : new SendingCommand.SendEach("t", List.of(ofTenant("large" + tenant)));
+                if (!isRejected(send)) {
+                    apply(send);
+                }
+            }
+            for (int queue = 0; queue < 12; queue++) {
+                Command send = new SendingCommand.SendEach("idle" + queue, Collections.nCopies(8, delayed()));
+                if (!isRejected(send)) {
+                    apply(send);
+                }
+            }
+        }
+
+        assertThat(rejection(new SendingCommand.SendEach("t", List.of(ofTenant("new")))))
+                .isNull();
+    }
+
+    /** Leaves these bytes beside the margin of a heap of 32 MB. Labels stand for the messages of many medium queues. */
+    private void fillWithLabelsExcept(long bytes) {
+        long heap = 32 << 20;
+        var usages = new QueueUsages(() -> this.state);
+        capacity = new HeapCapacity(new HeapBudget(heap), usages, () -> 0);
+        IntStream.range(0, 12).forEach(queue -> apply(new Command.Configure("idle" + queue, 0, 0)));
+        apply(new Command.Configure("q", 0, 0));
+        long belowMargin = heap / 16 * 11 / 64 * 63;
+        for (int label = 0; capacity.used() + usages.promisedHeap() < belowMargin - bytes; label++) {
+            var labels = Map.of("tag:" + label, "v".repeat(QueueMetadata.MAX_VALUE_LENGTH));
+            var options = new ConfigureOptions(ConfigureOptions.Precondition.NONE, null, labels, Set.of(), 0);
+            apply(new Command.Configure("medium" + label / 50, Map.of(), options));
+            capacity.refresh();
+        }
+    }
+
+    private void fillWithTenants(String queue, int tenants, int batchSize) {
+        for (long before = -1; before < serial; ) {
+            before = serial;
+            for (int tenant = 0; tenant < tenants; tenant++) {
+                Command send =
+                        new SendingCommand.SendEach(queue, Collections.nCopies(batchSize, ofTenant("large" + tenant)));
+                if (!isRejected(send)) {
+                    apply(send);
+                }
+            }
+        }
+    }
+}

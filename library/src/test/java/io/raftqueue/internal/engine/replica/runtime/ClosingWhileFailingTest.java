@@ -1,0 +1,230 @@
+package io.raftqueue.internal.engine.replica.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.NodeFailedException;
+import io.raftqueue.NodeListener;
+import io.raftqueue.NodeOptions.Begin;
+import io.raftqueue.OutcomeUnknownException;
+import io.raftqueue.OverloadedException;
+import io.raftqueue.RaftQueueException;
+import io.raftqueue.Role;
+import io.raftqueue.internal.engine.replica.CoreProbe;
+import io.raftqueue.internal.model.backend.OpenCalls;
+import io.raftqueue.internal.model.backend.QueueBackend;
+import io.raftqueue.internal.model.command.Command;
+import io.raftqueue.internal.model.command.Result;
+import io.raftqueue.internal.model.command.StoredState;
+import io.raftqueue.simulation.FreePorts;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.AbstractSet;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Closing and failing both complete a node's calls. When they race, each call must complete exactly once. */
+@Timeout(180)
+class ClosingWhileFailingTest {
+    private static final int CALLS = 50_000;
+    private static final int ROUNDS = 20;
+
+    @TempDir
+    Path directory;
+
+    private final AtomicInteger failures = new AtomicInteger();
+    private final AtomicInteger lateResults = new AtomicInteger();
+
+    /** Starts one of three members without its peers, so that every call waits. */
+    private RunningReplica startWithoutQuorum() {
+        String address = ReplicasFixture.freeAddresses(1).get(0);
+        return ReplicasFixture.start(
+                "node01",
+                directory,
+                new Begin.Members(List.of(
+                        "node01=" + address,
+                        "node02=localhost:" + FreePorts.one(),
+                        "node03=localhost:" + FreePorts.one())),
+                address,
+                List.of(new NodeListener() {
+                    @Override
+                    public void failed(Throwable cause) {
+                        failures.incrementAndGet();
+                    }
+                }));
+    }
+
+    private static boolean isStopping() {
+        return Thread.getAllStackTraces().values().stream()
+                .flatMap(Stream::of)
+                .anyMatch(frame -> frame.getClassName().equals(RaftThread.class.getName())
+                        && frame.getMethodName().equals("stop"));
+    }
+
+    @Test
+    void eachCallCompletesOnce() throws Exception {
+        RunningReplica replica = startWithoutQuorum();
+        List<CompletableFuture<Result>> calls = new ArrayList<>();
+        for (int i = 0; i < CALLS; i++) {
+            calls.add(replica.submit(
+                    new Command.Purge(ReplicasFixture.QUEUE),
+                    ReplicasFixture.deadlineIn(Duration.ofHours(1)),
+                    result -> lateResults.incrementAndGet()));
+        }
+        CompletableFuture<Void> started = new CompletableFuture<>();
+        CoreProbe.environment(replica.core).raftThread().accept(() -> {
+            started.complete(null);
+            await().pollInterval(Duration.ofMillis(1)).until(ClosingWhileFailingTest::isStopping);
+            throw new IllegalStateException("broken while it is being closed");
+        });
+        started.get(60, TimeUnit.SECONDS);
+        CompletableFuture.runAsync(replica::crash).get(60, TimeUnit.SECONDS);
+
+        assertThat(calls).allMatch(CompletableFuture::isDone);
+        assertThatThrownBy(calls.get(0)::join).hasCauseInstanceOf(RaftQueueException.class);
+        assertThat(lateResults).hasValue(0);
+        assertThat(failures).hasValue(1);
+    }
+
+    @Test
+    void callThatFailsTheNodeCompletes() throws Exception {
+        String address = ReplicasFixture.freeAddresses(1).get(0);
+        RunningReplica replica = ReplicasFixture.start("node01", directory, new Begin.Standalone(), address, List.of());
+        replica.submit(
+                        new Command.Send(ReplicasFixture.QUEUE, ReplicasFixture.body("a")),
+                        ReplicasFixture.deadlineIn(Duration.ofMinutes(1)))
+                .join();
+        CompletableFuture<QueueBackend.Messages> call = replica.messages(
+                ReplicasFixture.QUEUE,
+                new AbstractSet<StoredState>() {
+                    @Override
+                    public Iterator<StoredState> iterator() {
+                        throw new IllegalStateException("broken");
+                    }
+
+                    @Override
+                    public int size() {
+                        return 1;
+                    }
+                },
+                0,
+                1);
+        await().until(() -> replica.status().role() == Role.SHUTDOWN);
+        CompletableFuture.runAsync(replica::crash).get(60, TimeUnit.SECONDS);
+        assertThat(call).isCompletedExceptionally();
+    }
+
+    @Test
+    void closeReturnsWhileDiskHangsAndFinishesLater() throws Exception {
+        RunningReplica replica = startWithoutQuorum();
+        var disk = new CompletableFuture<Void>();
+        CompletableFuture<Void> call = replica.readBarrier(ReplicasFixture.deadlineIn(Duration.ofHours(1)));
+        var blocked = new CompletableFuture<Void>();
+        CoreProbe.environment(replica.core).raftThread().accept(() -> {
+            blocked.complete(null);
+            disk.join();
+        });
+        blocked.join();
+        try {
+            CompletableFuture.runAsync(() -> {
+                        replica.close(false, Duration.ofMillis(50));
+                        replica.close();
+                    })
+                    .get(20, TimeUnit.SECONDS);
+            assertThatThrownBy(this::startWithoutQuorum).hasMessageContaining("in use");
+        } finally {
+            disk.complete(null);
+        }
+        assertThatThrownBy(call::join).hasCauseInstanceOf(RaftQueueException.class);
+        await().atMost(Duration.ofSeconds(30))
+                .ignoreExceptionsMatching(e -> String.valueOf(e.getMessage()).contains("in use"))
+                .until(() -> {
+                    startWithoutQuorum().crash();
+                    return true;
+                });
+    }
+
+    /** A concurrent caller must see a failure, not a closed node. */
+    @Test
+    @Tag("gate")
+    void callRacingWithFailureReportsFailure() {
+        Set<Class<?>> exceptionTypes = ConcurrentHashMap.newKeySet();
+        for (int round = 0; round < ROUNDS; round++) {
+            RunningReplica replica = ReplicasFixture.start(
+                    "node01",
+                    directory.resolve("round" + round),
+                    new Begin.AwaitJoin(),
+                    ReplicasFixture.freeAddresses(1).get(0),
+                    List.of());
+            CompletableFuture<?> caller = CompletableFuture.runAsync(() -> {
+                // If the Raft thread is late, this loop reaches the limit of waiting calls first.
+                Throwable failure;
+                do {
+                    failure = replica.readBarrier(ReplicasFixture.deadlineIn(Duration.ofMinutes(1)))
+                            .handle((done, e) -> e)
+                            .getNow(null);
+                } while (failure == null || failure instanceof OverloadedException);
+                exceptionTypes.add(failure.getClass());
+            });
+            CoreProbe.environment(replica.core).raftThread().accept(() -> {
+                throw new IllegalStateException("broken while it is called");
+            });
+            caller.join();
+            replica.crash();
+        }
+        assertThat(exceptionTypes).containsExactly(NodeFailedException.class);
+    }
+
+    /** An application may retry indefinitely, and other nodes in the JVM need the heap. */
+    @Test
+    void callsToFailedNodeReportCauseAndLeakNoHeap() {
+        String address = ReplicasFixture.freeAddresses(1).get(0);
+        RunningReplica replica = ReplicasFixture.start("node01", directory, new Begin.Standalone(), address, List.of());
+        CoreProbe.environment(replica.core).raftThread().accept(() -> {
+            throw new IllegalStateException("broken");
+        });
+        await().until(() -> replica.status().role() == Role.SHUTDOWN);
+        assertThat(lastOfMany(replica)).isInstanceOf(NodeFailedException.class);
+        assertThat(CoreProbe.heapInFlight(replica.core)).isZero();
+        replica.crash();
+    }
+
+    private static Throwable lastOfMany(RunningReplica replica) {
+        var send = new Command.Send(ReplicasFixture.QUEUE, ReplicasFixture.body("a"));
+        CompletableFuture<Result> last = new CompletableFuture<>();
+        for (int i = 0; i <= OpenCalls.MAX_WAITING; i++) {
+            last = replica.submit(send, ReplicasFixture.deadlineIn(Duration.ofMinutes(1)));
+        }
+        return last.handle((done, failure) -> failure).join();
+    }
+
+    /** The leader may still carry out the change. */
+    @Test
+    void forwardedMembershipChangeHasUnknownOutcome() {
+        try (var cluster = new ReplicasFixture(directory, 3)) {
+            int follower = cluster.follower();
+            RunningReplica via = cluster.replica(follower);
+            await().until(via::hasLeader);
+            CompletableFuture<?> join = via.join(
+                    "node04",
+                    ReplicasFixture.freeAddresses(1).get(0),
+                    ReplicasFixture.deadlineIn(Duration.ofMinutes(1)));
+            CompletableFuture.runAsync(() -> {}, CoreProbe.environment(via.core).raftThread()::accept)
+                    .join(); // the request has been sent
+            cluster.kill(follower);
+            assertThatThrownBy(join::join).hasCauseInstanceOf(OutcomeUnknownException.class);
+        }
+    }
+}

@@ -1,0 +1,94 @@
+package io.raftqueue.internal.engine.replica.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.NodeOptions.Begin;
+import io.raftqueue.Transport;
+import io.raftqueue.internal.base.heap.MemoryLimits;
+import io.raftqueue.internal.base.lifecycle.DaemonThreads;
+import io.raftqueue.internal.base.text.HostPort;
+import io.raftqueue.internal.base.time.Clock;
+import io.raftqueue.internal.engine.consensus.Envelope;
+import io.raftqueue.internal.engine.consensus.RaftMessage.AppendRequest;
+import io.raftqueue.internal.engine.net.PeerCodec;
+import io.raftqueue.internal.engine.net.PeerEndpoint;
+import io.raftqueue.internal.engine.net.PeerMessage;
+import io.raftqueue.internal.engine.replica.BatchProcessor;
+import io.raftqueue.internal.engine.replica.ClockSample;
+import io.raftqueue.internal.engine.replica.CoreProbe;
+import io.raftqueue.internal.engine.replica.IsolatedCore;
+import io.raftqueue.internal.engine.replica.ReplicaFacade;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Tests when a peer counts as lost, which triggers an immediate election if it is the leader. */
+@Timeout(60)
+class ReplicaNetworkTest implements BatchProcessor {
+    private static final long PROCESS = 77;
+
+    private final ReplicaFacade core = new ReplicaFacade(new IsolatedCore().environment(new Begin.Join("app1:3001")));
+    private final RaftThread raft = new RaftThread(Clock.SYSTEM, MemoryLimits.ofThisProcess(), failure -> {});
+
+    /** This happens when a plaintext connection is replaced by a TLS connection. */
+    @Test
+    void leaderIsNotLostWhileGreetedConnectionRemains() {
+        var network = new ReplicaNetwork(
+                raft, Transport.DIRECT, PeerEndpoint.of(new HostPort("localhost", 3001), null, null));
+        var plain = new HostPort("app1", 40_001);
+        var secure = new HostPort("app1", 40_002);
+        network.deliverTo(core.inbox());
+        raft.start(DaemonThreads.named("raftqueue-raft-node02"), this);
+        try {
+            network.onGreeting(plain, PROCESS);
+            network.onFrame(plain, ByteBuffer.wrap(firstEntries()), false);
+            network.onGreeting(secure, PROCESS);
+
+            network.onClosed(plain);
+            assertThat(leader()).isEqualTo(IsolatedCore.LEADER);
+
+            network.onClosed(secure);
+            assertThat(leader()).isNull();
+        } finally {
+            raft.stop();
+        }
+    }
+
+    private static byte[] firstEntries() {
+        var entries =
+                new AppendRequest(1, 0, 0, 2, 0, List.of(IsolatedCore.configuration(1, false), IsolatedCore.voters(2)));
+        var message = new PeerMessage.Consensus(
+                new Envelope(IsolatedCore.CLUSTER, IsolatedCore.LEADER, IsolatedCore.SELF, entries));
+        return PeerCodec.encode(new PeerMessage.Envelope(
+                IsolatedCore.CLUSTER, IsolatedCore.LEADER, "node01", "app1:3001", IsolatedCore.SELF, message));
+    }
+
+    private UUID leader() {
+        return CompletableFuture.supplyAsync(() -> CoreProbe.leader(core), task -> raft.execute(task, task))
+                .join();
+    }
+
+    @Override
+    public void start() {
+        core.processor().start();
+    }
+
+    @Override
+    public ClockSample sampleClocks() {
+        return core.processor().sampleClocks();
+    }
+
+    @Override
+    public void tick() {}
+
+    @Override
+    public void endOfBatch() {}
+
+    @Override
+    public long idleNanos() {
+        return Long.MAX_VALUE;
+    }
+}

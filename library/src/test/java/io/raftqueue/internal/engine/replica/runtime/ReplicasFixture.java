@@ -1,0 +1,118 @@
+package io.raftqueue.internal.engine.replica.runtime;
+
+import io.raftqueue.NodeListener;
+import io.raftqueue.NodeOptions;
+import io.raftqueue.NodeOptions.Begin;
+import io.raftqueue.RaftNodeBuilder;
+import io.raftqueue.internal.base.heap.HeapBudget;
+import io.raftqueue.internal.engine.replica.ReplicaFacade;
+import io.raftqueue.internal.model.command.Command;
+import io.raftqueue.internal.model.command.MessageBody;
+import io.raftqueue.internal.model.command.ReplicatedQueueStats;
+import io.raftqueue.internal.model.command.Result;
+import io.raftqueue.internal.node.ClusterFixture;
+import io.raftqueue.internal.node.TestTransport;
+import io.raftqueue.simulation.FreePorts;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+
+/** A started cluster whose replicas are called directly, below the node layer. */
+public final class ReplicasFixture extends ClusterFixture {
+    public static final String QUEUE = "orders";
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+    public ReplicasFixture(Path directory, int replicas) {
+        this(directory, replicas, builder -> {});
+    }
+
+    public ReplicasFixture(Path directory, int replicas, Consumer<RaftNodeBuilder> options) {
+        super(directory, replicas);
+        with((node, builder) -> options.accept(builder.diskWatermarkBytes(0).jmx(false)));
+        startAll();
+    }
+
+    public static List<String> freeAddresses(int count) {
+        return FreePorts.of(count).stream().map(port -> "localhost:" + port).toList();
+    }
+
+    public static MessageBody body(String text) {
+        return new MessageBody(text.getBytes(StandardCharsets.UTF_8), "text/plain", Map.of(), 0, null);
+    }
+
+    public static long deadlineIn(Duration time) {
+        return System.nanoTime() + time.toNanos();
+    }
+
+    /** Starts a replica outside this cluster. The caller must close it. */
+    public static RunningReplica start(
+            String id, Path directory, Begin begin, String raftAddress, List<NodeListener> listeners) {
+        return start(id, directory, begin, raftAddress, listeners, Timing.DEFAULT);
+    }
+
+    static RunningReplica start(
+            String id, Path directory, Begin begin, String raftAddress, List<NodeListener> listeners, Timing timing) {
+        return new RunningReplica(
+                new NodeOptions(
+                        id,
+                        directory,
+                        begin,
+                        raftAddress,
+                        null,
+                        "",
+                        Duration.ofSeconds(10),
+                        1 << 20,
+                        16 << 20,
+                        0,
+                        true,
+                        false,
+                        listeners),
+                new TransportChoice(TestTransport.SELECTED, null),
+                timing,
+                HeapBudget.ofThisProcess(),
+                0);
+    }
+
+    public RunningReplica replica(int i) {
+        return (RunningReplica) backend(i);
+    }
+
+    public static ReplicaFacade facade(Replica replica) {
+        return ((RunningReplica) replica).core;
+    }
+
+    CompletableFuture<Result> send(int i, String text, Duration deadline) {
+        return replica(i).submit(new Command.Send(QUEUE, body(text)), deadlineIn(deadline));
+    }
+
+    CompletableFuture<Result> send(int i, String text) {
+        return send(i, text, Duration.ofSeconds(30));
+    }
+
+    /** Takes messages and returns their payloads. */
+    List<String> take(int i, int max) {
+        Result result = replica(i)
+                .submit(new Command.Take(QUEUE, max), deadlineIn(TIMEOUT))
+                .join();
+        List<String> texts = new ArrayList<>();
+        if (result instanceof Result.Taken taken) {
+            for (long id = taken.firstId(); id < taken.firstId() + taken.count(); id++) {
+                MessageBody body = replica(i).body(taken.queueUid(), id);
+                texts.add(new String(body.payload(), StandardCharsets.UTF_8));
+            }
+        }
+        return texts;
+    }
+
+    /** Returns the queue depth, read linearizably. */
+    long depth(int i) {
+        replica(i).readBarrier(deadlineIn(TIMEOUT)).join();
+        ReplicatedQueueStats stats = replica(i).queueStats(QUEUE);
+        return stats == null ? 0 : stats.depth();
+    }
+}

@@ -1,0 +1,57 @@
+package io.raftqueue.internal.model.command;
+
+import io.raftqueue.fuzz.FuzzTarget;
+import io.raftqueue.internal.base.wire.MalformedBytesException;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+
+/** Fuzz targets for the command, result and message codecs. */
+public final class CommandFuzzTargets {
+    private CommandFuzzTargets() {}
+
+    public static Map<String, Supplier<FuzzTarget>> all() {
+        return Map.of(
+                "command",
+                () -> codec(
+                        CommandFuzzTargets::command,
+                        "/golden/commands-v1.txt",
+                        "/golden/commands-v5.txt",
+                        "/golden/commands-v6.txt",
+                        "/golden/commands-v7.txt",
+                        "/golden/commands-v8.txt",
+                        "/golden/commands-v9.txt",
+                        "/golden/commands-v10.txt"),
+                "message",
+                () -> codec(bytes -> MessageCodec.encode(MessageCodec.decode(bytes)), "/golden/messages-v1.txt"),
+                "result",
+                () -> codec(CommandFuzzTargets::results, "/golden/results-v1.txt"));
+    }
+
+    private static FuzzTarget codec(UnaryOperator<byte[]> readAndWrite, String... golden) {
+        return FuzzTarget.codec(GoldenBytes.all(golden), readAndWrite, MalformedBytesException.class);
+    }
+
+    /** Decoded results are stored as runs; short lists are copied, so that the encoder has to rebuild the runs. */
+    private static byte[] results(byte[] bytes) {
+        List<Result> results = ResultCodec.decode(bytes);
+        return ResultCodec.encode(results.size() <= 1000 ? List.copyOf(results) : results);
+    }
+
+    /** Also decodes each slot individually, as a take does. */
+    private static byte[] command(byte[] bytes) {
+        int slots = EncodedBatches.messageCount(bytes);
+        for (int slot = 0; slot < slots; slot++) {
+            MessageCodec.decode(EncodedBatches.message(bytes, slot));
+        }
+        return batch(bytes);
+    }
+
+    /** Decodes and re-encodes a batch. */
+    static byte[] batch(byte[] bytes) {
+        byte[] written = CommandCodec.encode(CommandCodec.decode(bytes));
+        written[0] = CommandCodec.isInterim(bytes[0]) ? bytes[0] : written[0]; // interim levels are read as level 5
+        return written;
+    }
+}
