@@ -1,5 +1,8 @@
 package io.raftqueue;
 
+import org.junit.jupiter.params.provider.CsvSource;
+import static com.tngtech.archunit.lang.conditions.ArchConditions.be;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
@@ -45,22 +48,46 @@ import org.junit.jupiter.params.provider.MethodSource;
 class ArchitectureTest {
     private static final String API = "io.raftqueue";
     private static final String INTERNAL = "io.raftqueue.internal.";
-    private static final String REPLICA = INTERNAL + "replica";
-    private static final String BACKEND = INTERNAL + "backend..";
-    private static final String REMOTE = INTERNAL + "remote";
-    private static final String HTTP = INTERNAL + "http";
-    private static final String DEAD_LETTERS = INTERNAL + "deadletter..";
-    private static final String HEALTH = INTERNAL + "health..";
-    private static final String PLATFORM = INTERNAL + "platform..";
-    private static final String TIME = INTERNAL + "time..";
 
-    private static final String[] DETERMINISTIC = {
-        INTERNAL + "wire..",
-        INTERNAL + "packed..",
-        INTERNAL + "command..",
-        INTERNAL + "queue..",
-        INTERNAL + "consensus.."
-    };
+    /** Each folder of {@code internal}, and the others that it may use. Inside a folder, packages have no cycles. */
+    private static final String FOLDERS = """
+            member  | engine node model base
+            http    | model base
+            node    | client model base
+            engine  | model base
+            client  | model base
+            model   | base
+            base    | ''
+            # Only the name of a transport, which users have in their stacks.
+            jgroups | engine
+            """;
+
+    /** The public packages beside the API, and what they may use of {@code internal}. */
+    private static final String ADAPTERS = """
+            codec   | base.codec
+            http    | http model base
+            jmx     | http.json model base
+            testing | member node engine.replica.runtime model base
+            """;
+
+    /** The pure packages, and all that they may use besides the JDK. */
+    private static final String PURE = """
+            engine.queue     | model.command engine.packed base.text base.wire
+            engine.consensus | base.wire
+            engine.packed    | base.wire
+            model.command    | base.text base.wire
+            base.wire        | ''
+            """;
+
+    /** Each library, and the only packages of {@code internal} that may use it. */
+    private static final String LIBRARIES = """
+            org.jgroups           | engine.jgroups jgroups
+            io.undertow           | http.server http.auth
+            org.xnio              | http.server
+            com.fasterxml.jackson | http node client model.deadletter base.codec
+            """;
+
+    private static final DescribedPredicate<JavaClass> DETERMINISTIC = internal(PURE.replaceAll("\\|.*", ""));
 
     /** The uses of real time that remain, as class and member: defaults, the lifetime of threads, and waits for memory or DNS. */
     private static final Set<String> REAL_TIME = Set.of(
@@ -79,461 +106,47 @@ class ArchitectureTest {
     static final JavaClasses CLASSES = new ClassFileImporter()
             .importUrl(RaftQueue.class.getProtectionDomain().getCodeSource().getLocation());
 
-    /** Each package, followed by what it may depend on besides itself, the JDK and annotations. */
-    static Stream<Arguments> dependencyRules() {
-        return Stream.of(
-                rule("io.raftqueue.codec..", INTERNAL + "codec..", "com.fasterxml.jackson..", "org.slf4j.."),
-                rule(INTERNAL + "codec..", "com.fasterxml.jackson..", "org.slf4j.."),
-                rule(INTERNAL + "text.."),
-                rule(INTERNAL + "access..", API, PLATFORM, INTERNAL + "text..", "javax.crypto..", "org.slf4j.."),
-                rule(
-                        INTERNAL + "tls..",
-                        API,
-                        INTERNAL + "text..",
-                        "javax.net.ssl..",
-                        "javax.security.auth.x500..",
-                        "org.slf4j.."),
-                rule(INTERNAL + "httpclient..", TIME, INTERNAL + "text..", "javax.net.ssl.."),
-                rule(
-                        INTERNAL + "spi..",
-                        REMOTE,
-                        INTERNAL + "heap..",
-                        INTERNAL + "text..",
-                        API,
-                        "io.raftqueue.codec..",
-                        INTERNAL + "command..",
-                        INTERNAL + "settings..",
-                        INTERNAL + "tls.."),
-                rule(
-                        DEAD_LETTERS,
-                        API,
-                        TIME,
-                        "io.raftqueue.codec..",
-                        INTERNAL + "command..",
-                        INTERNAL + "lifecycle..",
-                        INTERNAL + "spi..",
-                        INTERNAL + "text..",
-                        "com.fasterxml.jackson..",
-                        "org.slf4j.."),
-                rule(
-                        HEALTH,
-                        TIME,
-                        API,
-                        INTERNAL + "lifecycle..",
-                        "io.raftqueue.codec..",
-                        INTERNAL + "command..",
-                        INTERNAL + "settings..",
-                        INTERNAL + "spi..",
-                        INTERNAL + "text..",
-                        "org.slf4j.."),
-                rule(INTERNAL + "wire.."),
-                rule(TIME),
-                rule(PLATFORM),
-                rule(INTERNAL + "lifecycle..", "org.slf4j.."),
-                rule(INTERNAL + "heap..", TIME),
-                rule(INTERNAL + "packed..", INTERNAL + "wire.."),
-                rule(INTERNAL + "command..", INTERNAL + "text..", INTERNAL + "wire.."),
-                rule(
-                        INTERNAL + "queue..",
-                        INTERNAL + "command..",
-                        INTERNAL + "packed..",
-                        INTERNAL + "text..",
-                        INTERNAL + "wire.."),
-                rule(
-                        BACKEND,
-                        API,
-                        TIME,
-                        INTERNAL + "command..",
-                        INTERNAL + "heap..",
-                        INTERNAL + "lifecycle..",
-                        INTERNAL + "text..",
-                        "org.slf4j.."),
-                rule(INTERNAL + "consensus..", INTERNAL + "wire.."),
-                rule(
-                        INTERNAL + "log..",
-                        PLATFORM,
-                        INTERNAL + "heap..",
-                        INTERNAL + "lifecycle..",
-                        INTERNAL + "wire..",
-                        INTERNAL + "consensus..",
-                        "org.slf4j.."),
-                rule(
-                        INTERNAL + "net..",
-                        BACKEND,
-                        API,
-                        INTERNAL + "lifecycle..",
-                        INTERNAL + "heap..",
-                        INTERNAL + "text..",
-                        INTERNAL + "tls..",
-                        INTERNAL + "wire..",
-                        INTERNAL + "command..",
-                        INTERNAL + "consensus..",
-                        "javax.net.ssl..",
-                        "org.slf4j.."),
-                rule(
-                        INTERNAL + "membership..",
-                        BACKEND,
-                        INTERNAL + "spi..",
-                        API,
-                        INTERNAL + "text..",
-                        INTERNAL + "command..",
-                        INTERNAL + "consensus..",
-                        INTERNAL + "log..",
-                        INTERNAL + "net..",
-                        "org.slf4j.."),
-                rule(
-                        INTERNAL + "jgroups..",
-                        BACKEND,
-                        INTERNAL + "settings..",
-                        INTERNAL + "lifecycle..",
-                        INTERNAL + "tls..",
-                        INTERNAL + "wire..",
-                        INTERNAL + "command..",
-                        "javax.management..",
-                        "javax.xml.parsers..",
-                        "org.xml.sax..",
-                        "org.slf4j..",
-                        API,
-                        INTERNAL + "text..",
-                        INTERNAL + "consensus..",
-                        INTERNAL + "log..",
-                        INTERNAL + "net..",
-                        "org.jgroups.."),
-                rule(
-                        REPLICA + ".capacity..",
-                        BACKEND,
-                        API,
-                        INTERNAL + "heap..",
-                        INTERNAL + "text..",
-                        INTERNAL + "command..",
-                        INTERNAL + "queue..",
-                        INTERNAL + "net..",
-                        "org.slf4j.."),
-                rule(
-                        REPLICA + ".call..",
-                        REPLICA + ".capacity..",
-                        BACKEND,
-                        API,
-                        INTERNAL + "lifecycle..",
-                        INTERNAL + "heap..",
-                        INTERNAL + "text..",
-                        INTERNAL + "command..",
-                        INTERNAL + "queue..",
-                        INTERNAL + "log..",
-                        INTERNAL + "net..",
-                        INTERNAL + "membership..",
-                        "org.slf4j.."),
-                rule(
-                        REPLICA + ".status..",
-                        TIME,
-                        INTERNAL + "spi..",
-                        API,
-                        INTERNAL + "lifecycle..",
-                        INTERNAL + "text..",
-                        INTERNAL + "tls..",
-                        INTERNAL + "command..",
-                        INTERNAL + "queue..",
-                        INTERNAL + "consensus..",
-                        INTERNAL + "log..",
-                        INTERNAL + "net..",
-                        INTERNAL + "membership..",
-                        "org.slf4j.."),
-                rule(
-                        REPLICA,
-                        BACKEND,
-                        INTERNAL + "spi..",
-                        TIME,
-                        API,
-                        INTERNAL + "lifecycle..",
-                        INTERNAL + "text..",
-                        INTERNAL + "heap..",
-                        INTERNAL + "tls..",
-                        INTERNAL + "wire..",
-                        INTERNAL + "command..",
-                        INTERNAL + "queue..",
-                        INTERNAL + "consensus..",
-                        INTERNAL + "log..",
-                        INTERNAL + "net..",
-                        INTERNAL + "membership..",
-                        REPLICA + ".call..",
-                        REPLICA + ".capacity..",
-                        REPLICA + ".status..",
-                        "org.slf4j.."),
-                rule(
-                        REPLICA + ".offline..",
-                        INTERNAL + "jgroups.stack..",
-                        PLATFORM,
-                        API,
-                        INTERNAL + "text..",
-                        INTERNAL + "tls..",
-                        INTERNAL + "command..",
-                        INTERNAL + "queue..",
-                        INTERNAL + "consensus..",
-                        INTERNAL + "log..",
-                        INTERNAL + "net..",
-                        INTERNAL + "membership..",
-                        REPLICA,
-                        "org.slf4j.."),
-                rule(
-                        REPLICA + ".runtime..",
-                        BACKEND,
-                        INTERNAL + "spi..",
-                        TIME,
-                        API,
-                        INTERNAL + "lifecycle..",
-                        INTERNAL + "heap..",
-                        INTERNAL + "text..",
-                        INTERNAL + "tls..",
-                        INTERNAL + "command..",
-                        INTERNAL + "consensus..",
-                        INTERNAL + "log..",
-                        INTERNAL + "net..",
-                        INTERNAL + "membership..",
-                        INTERNAL + "jgroups..",
-                        REPLICA,
-                        REPLICA + ".call..",
-                        REPLICA + ".capacity..",
-                        REPLICA + ".status..",
-                        REPLICA + ".offline..",
-                        "org.slf4j.."),
-                rule(
-                        INTERNAL + "node..",
-                        DEAD_LETTERS,
-                        BACKEND,
-                        REMOTE,
-                        REMOTE + ".client..",
-                        PLATFORM,
-                        TIME,
-                        API,
-                        INTERNAL + "lifecycle..",
-                        "io.raftqueue.codec..",
-                        INTERNAL + "codec..",
-                        INTERNAL + "spi..",
-                        INTERNAL + "heap..",
-                        INTERNAL + "text..",
-                        INTERNAL + "command..",
-                        INTERNAL + "httpclient..",
-                        INTERNAL + "settings..",
-                        INTERNAL + "tls..",
-                        "com.fasterxml.jackson..",
-                        "javax.crypto..",
-                        "javax.net.ssl..",
-                        "org.slf4j.."),
-                rule(
-                        INTERNAL + "node.async..",
-                        BACKEND,
-                        API,
-                        INTERNAL + "lifecycle..",
-                        INTERNAL + "text..",
-                        "org.slf4j.."),
-                rule(
-                        INTERNAL + "node.fetch..",
-                        BACKEND,
-                        TIME,
-                        API,
-                        "io.raftqueue.codec..",
-                        INTERNAL + "node.async..",
-                        INTERNAL + "heap..",
-                        INTERNAL + "lifecycle..",
-                        INTERNAL + "command..",
-                        INTERNAL + "text..",
-                        "org.slf4j.."),
-                rule(
-                        INTERNAL + "node.worker..",
-                        BACKEND,
-                        TIME,
-                        API,
-                        INTERNAL + "heap..",
-                        INTERNAL + "node.async..",
-                        INTERNAL + "lifecycle..",
-                        INTERNAL + "command..",
-                        INTERNAL + "text..",
-                        "org.slf4j.."),
-                rule(
-                        REMOTE,
-                        BACKEND,
-                        API,
-                        INTERNAL + "access..",
-                        INTERNAL + "text..",
-                        INTERNAL + "wire..",
-                        INTERNAL + "command.."),
-                rule(
-                        REMOTE + ".server..",
-                        INTERNAL + "heap..",
-                        BACKEND,
-                        INTERNAL + "spi..",
-                        TIME,
-                        API,
-                        REMOTE,
-                        INTERNAL + "access..",
-                        INTERNAL + "text..",
-                        INTERNAL + "command..",
-                        REPLICA),
-                rule(
-                        REMOTE + ".client..",
-                        BACKEND,
-                        TIME,
-                        REMOTE,
-                        API,
-                        INTERNAL + "lifecycle..",
-                        INTERNAL + "access..",
-                        INTERNAL + "httpclient..",
-                        INTERNAL + "heap..",
-                        INTERNAL + "text..",
-                        INTERNAL + "wire..",
-                        INTERNAL + "command..",
-                        "com.fasterxml.jackson..",
-                        "javax.net.ssl..",
-                        "org.slf4j.."),
-                rule(
-                        INTERNAL + "member..",
-                        HEALTH,
-                        DEAD_LETTERS,
-                        API,
-                        TIME,
-                        BACKEND,
-                        "io.raftqueue.codec..",
-                        REMOTE + ".server..",
-                        INTERNAL + "command..",
-                        INTERNAL + "heap..",
-                        INTERNAL + "lifecycle..",
-                        INTERNAL + "node..",
-                        INTERNAL + "queue..",
-                        INTERNAL + "replica..",
-                        INTERNAL + "settings..",
-                        INTERNAL + "spi..",
-                        INTERNAL + "text..",
-                        INTERNAL + "tls..",
-                        "org.slf4j.."),
-                rule(
-                        "io.raftqueue.testing..",
-                        API,
-                        "io.raftqueue.codec..",
-                        PLATFORM,
-                        TIME,
-                        REPLICA + ".runtime..",
-                        INTERNAL + "heap..",
-                        INTERNAL + "member..",
-                        INTERNAL + "spi..",
-                        INTERNAL + "text..",
-                        INTERNAL + "node.."),
-                rule(INTERNAL + "settings..", API, INTERNAL + "text..", INTERNAL + "command.."),
-                rule(
-                        "io.raftqueue.jmx..",
-                        HEALTH,
-                        DEAD_LETTERS,
-                        API,
-                        HTTP + ".json..",
-                        "io.raftqueue.codec..",
-                        INTERNAL + "access..",
-                        INTERNAL + "text..",
-                        INTERNAL + "settings..",
-                        INTERNAL + "spi..",
-                        "org.slf4j.."),
-                rule(
-                        "io.raftqueue.http..",
-                        API,
-                        "io.raftqueue.codec..",
-                        HTTP + "..",
-                        INTERNAL + "access..",
-                        INTERNAL + "spi..",
-                        INTERNAL + "text..",
-                        INTERNAL + "tls.."),
-                rule(HTTP, API, INTERNAL + "access..", INTERNAL + "spi..", INTERNAL + "text.."),
-                rule(
-                        HTTP + ".json..",
-                        INTERNAL + "spi..",
-                        API,
-                        HTTP,
-                        "io.raftqueue.codec..",
-                        INTERNAL + "settings..",
-                        INTERNAL + "text..",
-                        "com.fasterxml.jackson.."),
-                rule(
-                        HTTP + ".auth..",
-                        API,
-                        HTTP,
-                        INTERNAL + "access..",
-                        INTERNAL + "text..",
-                        INTERNAL + "tls..",
-                        "io.undertow.."),
-                rule(
-                        HTTP + ".monitoring..",
-                        HEALTH,
-                        API,
-                        HTTP,
-                        HTTP + ".auth..",
-                        HTTP + ".json..",
-                        "io.raftqueue.codec..",
-                        INTERNAL + "access..",
-                        INTERNAL + "command..",
-                        INTERNAL + "settings..",
-                        INTERNAL + "spi..",
-                        INTERNAL + "text..",
-                        INTERNAL + "wire..",
-                        "com.fasterxml.jackson..",
-                        "org.slf4j.."),
-                rule(
-                        HTTP + ".server..",
-                        API,
-                        HTTP,
-                        HTTP + ".auth..",
-                        HTTP + ".json..",
-                        INTERNAL + "heap..",
-                        INTERNAL + "text..",
-                        INTERNAL + "tls..",
-                        "io.undertow..",
-                        "org.xnio..",
-                        "org.slf4j.."),
-                rule(
-                        HTTP + ".sqs..",
-                        API,
-                        HTTP,
-                        HTTP + ".auth..",
-                        HTTP + ".json..",
-                        HTTP + ".server..",
-                        INTERNAL + "access..",
-                        INTERNAL + "command..",
-                        INTERNAL + "spi..",
-                        INTERNAL + "text..",
-                        "com.fasterxml.jackson.."),
-                rule(
-                        HTTP + ".routes..",
-                        HEALTH,
-                        DEAD_LETTERS,
-                        TIME,
-                        REMOTE,
-                        API,
-                        HTTP + "..",
-                        "io.raftqueue.codec..",
-                        INTERNAL + "access..",
-                        INTERNAL + "lifecycle..",
-                        INTERNAL + "command..",
-                        INTERNAL + "settings..",
-                        INTERNAL + "spi..",
-                        INTERNAL + "text..",
-                        "com.fasterxml.jackson.."));
+    /** Matches the classes in these packages of {@code internal}, and in their subpackages. */
+    private static DescribedPredicate<JavaClass> internal(String names) {
+        return resideInAnyPackage(Stream.of(names.strip().split("\\s+")).map(name -> INTERNAL + name + "..").toArray(String[]::new));
+    }
+
+    private static void assertUsesOnly(DescribedPredicate<JavaClass> origin, DescribedPredicate<JavaClass> allowed) {
+        classes().that(origin).should().onlyDependOnClassesThat(allowed.or(origin)
+                .or(resideInAnyPackage("java..", "org.jspecify..", "com.google.errorprone.annotations.."))).check(CLASSES);
     }
 
     @ParameterizedTest(name = "{0}")
-    @MethodSource("dependencyRules")
-    void packageHasOnlyAllowedDependencies(String packageName, List<String> dependencies) {
-        String[] allowed = Stream.concat(
-                        Stream.of(
-                                packageName,
-                                "java..",
-                                "javax.management..",
-                                "org.jspecify..",
-                                "com.google.errorprone.annotations.."),
-                        dependencies.stream())
-                .toArray(String[]::new);
-        classes()
-                .that()
-                .resideInAPackage(packageName)
-                .should()
-                .onlyDependOnClassesThat(resideInAnyPackage(allowed).or(THREADS))
-                .allowEmptyShould(true)
-                .check(CLASSES);
+    @CsvSource(delimiter = '|', textBlock = FOLDERS)
+    void folderUsesOnlyThoseBelowIt(String folder, String below) {
+        assertUsesOnly(internal(folder), internal(folder + " " + below)
+                .or(resideInAnyPackage(API, API + ".codec"))
+                .or(resideOutsideOfPackage(API + "..")));
+    }
+
+    @Test
+    void everyFolderHasARule() {
+        classes().that().resideInAPackage(INTERNAL + ".").should(be(internal(FOLDERS.replaceAll("[|#].*", "")))).check(CLASSES);
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @CsvSource(delimiter = '|', textBlock = ADAPTERS)
+    void adapterUsesOnlyItsPackages(String adapter, String packages) {
+        assertUsesOnly(resideInAPackage(API + "." + adapter), internal(packages)
+                .or(resideInAnyPackage(API, API + ".codec", "javax.management..", "com.fasterxml.jackson..", "org.slf4j..")));
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @CsvSource(delimiter = '|', textBlock = PURE)
+    void purePackageUsesOnlyItsPackages(String name, String packages) {
+        assertUsesOnly(internal(name), internal(name + " " + packages));
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @CsvSource(delimiter = '|', textBlock = LIBRARIES)
+    void libraryIsUsedOnlyByItsOwners(String library, String owners) {
+        noClasses().that().resideInAPackage(INTERNAL + ".").and(DescribedPredicate.not(internal(owners)))
+                .should().dependOnClassesThat().resideInAPackage(library + "..").check(CLASSES);
     }
 
     /** The metrics report what the released records cannot carry, so they may also use the SPI. */
@@ -546,7 +159,7 @@ class ArchitectureTest {
                 .should()
                 .dependOnClassesThat(resideInAPackage("io.raftqueue..")
                         .and(DescribedPredicate.not(
-                                resideInAnyPackage(API, INTERNAL + "spi..").or(THREADS))))
+                                resideInAnyPackage(API, INTERNAL + "model.spi..").or(THREADS))))
                 .check(CLASSES);
         noClasses()
                 .that()
@@ -557,7 +170,7 @@ class ArchitectureTest {
                 .should()
                 .dependOnClassesThat(resideInAPackage("io.raftqueue..")
                         .and(DescribedPredicate.not(resideInAPackage(API)))
-                        .and(DescribedPredicate.not(resideInAnyPackage("io.raftqueue.codec..", INTERNAL + "text.."))))
+                        .and(DescribedPredicate.not(resideInAnyPackage("io.raftqueue.codec..", INTERNAL + "base.text.."))))
                 .check(CLASSES);
     }
 
@@ -565,20 +178,10 @@ class ArchitectureTest {
     @Test
     void theClientReachesNoPartOfAMember() {
         DescribedPredicate<JavaClass> client = belongToAnyOf(RaftQueueClientBuilder.class, ConnectedQueueBuilder.class)
-                .or(resideInAnyPackage(BACKEND, REMOTE, REMOTE + ".client..", INTERNAL + "node.."));
-        DescribedPredicate<JavaClass> member = resideInAnyPackage(
-                INTERNAL + "queue..",
-                INTERNAL + "log..",
-                INTERNAL + "consensus..",
-                REPLICA + "..",
-                INTERNAL + "member..",
-                INTERNAL + "membership..",
-                INTERNAL + "net..",
-                INTERNAL + "jgroups..",
-                REMOTE + ".server..");
+                .or(internal("node client model"));
 
-        assertThat(paths(client, member)).isEmpty();
-        assertThat(paths(belongToAnyOf(RaftNodeBuilder.class), resideInAPackage(INTERNAL + "log..")))
+        assertThat(paths(client, internal("member engine"))).isEmpty();
+        assertThat(paths(belongToAnyOf(RaftNodeBuilder.class), internal("engine.log")))
                 .as("the search finds indirect references")
                 .isNotEmpty();
     }
@@ -643,7 +246,7 @@ class ArchitectureTest {
     @Test
     void everyPeerMessageIsHandled() {
         Stream<String> handled = CLASSES.stream()
-                .filter(resideInAnyPackage(INTERNAL + "membership..", INTERNAL + "replica.."))
+                .filter(internal("engine.membership engine.replica"))
                 .flatMap(type -> type.getInstanceofChecks().stream())
                 .map(check -> check.getRawType().getName());
         assertThat(handled)
@@ -657,8 +260,7 @@ class ArchitectureTest {
     @Test
     void replicaDoesNotDependOnNodeDirectory() {
         noClasses()
-                .that()
-                .resideInAPackage(REPLICA + "..")
+                .that(internal("engine.replica"))
                 .should()
                 .dependOnClassesThat()
                 .haveNameMatching("io\\.raftqueue\\.NodeDirectory(\\$.*)?")
@@ -687,12 +289,7 @@ class ArchitectureTest {
                         .filter(access -> access.getTarget().getFullName().matches(creation))
                         .map(JavaAccess::getDescription))
                 .isEmpty();
-        noClasses()
-                .that()
-                .resideInAnyPackage(DETERMINISTIC)
-                .should()
-                .dependOnClassesThat(THREADS)
-                .check(CLASSES);
+        
     }
 
     /** These methods start a JDK thread that never exits and pins the class loader of an undeployed application. */
@@ -713,16 +310,7 @@ class ArchitectureTest {
         noClasses()
                 .that()
                 .resideInAPackage(INTERNAL + ".")
-                .and()
-                .resideOutsideOfPackages(
-                        TIME,
-                        HTTP + "..",
-                        INTERNAL + "net..",
-                        INTERNAL + "jgroups.stack..",
-                        INTERNAL + "tls..",
-                        INTERNAL + "log.disk..",
-                        PLATFORM,
-                        REPLICA + ".offline..")
+                .and(DescribedPredicate.not(internal("http base.time base.tls base.platform engine.net engine.jgroups.stack" + " engine.log.disk engine.replica.offline")))
                 .should(new ArchCondition<JavaClass>("use the machine's clock") {
                     @Override
                     public void check(JavaClass type, ConditionEvents events) {
@@ -751,8 +339,7 @@ class ArchitectureTest {
     @Test
     void deterministicPackagesUseNoClockRandomnessThreadsOrFiles() {
         noClasses()
-                .that()
-                .resideInAnyPackage(DETERMINISTIC)
+                .that(DETERMINISTIC)
                 .or()
                 .haveNameMatching(
                         ".*\\.worker\\.(WorkerMachine|Invocation|InvocationBuffer|Suspects|Prefetch|Settlements|Duplicates|Deadline"
@@ -776,8 +363,7 @@ class ArchitectureTest {
     void deterministicPackagesIterateInStableOrder() {
         // The iteration order of Set.of, Map.of and their copies differs between JVM runs; empty ones are harmless.
         noClasses()
-                .that()
-                .resideInAnyPackage(DETERMINISTIC)
+                .that(DETERMINISTIC)
                 .should()
                 .dependOnClassesThat()
                 .haveNameMatching("java\\.util\\.(HashMap|HashSet|IdentityHashMap|WeakHashMap)"
@@ -806,9 +392,5 @@ class ArchitectureTest {
         return DescribedPredicate.describe(
                 "with arguments",
                 call -> !call.getTarget().getRawParameterTypes().isEmpty());
-    }
-
-    private static Arguments rule(String packageName, String... dependencies) {
-        return Arguments.of(packageName, List.of(dependencies));
     }
 }
