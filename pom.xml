@@ -525,6 +525,14 @@
 
   <profiles>
     <profile>
+      <!-- The unpublished modules, which only .ci/run and .ci/test build. -->
+      <id>system-tests</id>
+      <modules>
+        <module>server-launcher/system-tests</module>
+        <module>server-launcher/benchmarks</module>
+      </modules>
+    </profile>
+    <profile>
       <id>jdk21</id>
       <activation>
         <jdk>[21,)</jdk>

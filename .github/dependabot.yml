@@ -17,7 +17,7 @@ updates:
       - dependency-name: org.jgroups:jgroups
         update-types: ['version-update:semver-major', 'version-update:semver-minor']
   - package-ecosystem: npm
-    directory: /server-launcher/src/test/sqs
+    directory: /server-launcher/system-tests/src/test/sqs
     schedule:
       interval: monthly
   - package-ecosystem: docker

@@ -73,28 +73,20 @@
         </configuration>
         <executions>
           <execution>
-            <!-- Test support shared with the server's tests: the FIFO checker, free ports, JUnit extensions, log capture, the docs parser. -->
-            <id>simulation</id>
+            <!-- Fixtures and JUnit extensions, for the tests of the other modules. -->
+            <id>test-support</id>
             <goals>
               <goal>test-jar</goal>
             </goals>
             <configuration>
               <includes>
-                <include>io/raftqueue/simulation/**</include>
-                <include>io/raftqueue/pages/**</include>
-                <include>io/raftqueue/http/RawHttp*</include>
-                <include>io/raftqueue/http/Https.class</include>
-                <include>io/raftqueue/internal/engine/log/disk/SmallDisk*</include>
-                <include>io/raftqueue/internal/engine/replica/LoggedLines.class</include>
-                <include>io/raftqueue/released/PublicApi*</include>
-                <include>io/raftqueue/released/RecordedResponses*</include>
-                <include>io/raftqueue/released/Releases*</include>
-                <include>io/raftqueue/benchmark/Load*</include>
-                <include>io/raftqueue/benchmark/InterleavedComparison*</include>
-                <include>io/raftqueue/internal/engine/jgroups/stack/Stacks*</include>
-                <include>io/raftqueue/internal/node/TestTransport*</include>
+                <include>**/*.class</include>
                 <include>META-INF/services/**</include>
               </includes>
+              <excludes>
+                <exclude>**/*Test.class</exclude>
+                <exclude>**/*Test$*.class</exclude>
+              </excludes>
             </configuration>
           </execution>
         </executions>

@@ -46,6 +46,19 @@
     <finalName>queue</finalName>
     <plugins>
       <plugin>
+        <!-- Also formats the system tests and the benchmarks, without their profile. -->
+        <groupId>com.diffplug.spotless</groupId>
+        <artifactId>spotless-maven-plugin</artifactId>
+        <configuration>
+          <java>
+            <includes>
+              <include>src/*/java/**/*.java</include>
+              <include>*/src/test/java/**/*.java</include>
+            </includes>
+          </java>
+        </configuration>
+      </plugin>
+      <plugin>
         <!-- Lists the licenses that the POMs of the bundled libraries declare. It downloads no license. -->
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>license-maven-plugin</artifactId>
@@ -75,6 +88,24 @@
           <!-- Otherwise a second build would shade the shaded jar of the first. -->
           <forceCreation>true</forceCreation>
         </configuration>
+        <executions>
+          <execution>
+            <!-- Fixtures, for the system tests. -->
+            <id>test-support</id>
+            <goals>
+              <goal>test-jar</goal>
+            </goals>
+            <configuration>
+              <includes>
+                <include>**/*.class</include>
+              </includes>
+              <excludes>
+                <exclude>**/*Test.class</exclude>
+                <exclude>**/*Test$*.class</exclude>
+              </excludes>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
@@ -204,53 +235,6 @@
         <dependency>
           <groupId>org.yaml</groupId>
           <artifactId>snakeyaml</artifactId>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>com.rabbitmq</groupId>
-          <artifactId>amqp-client</artifactId>
-          <scope>test</scope>
-          <exclusions>
-            <exclusion>
-              <!-- RabbitMQ's client uses plain sockets here, and its Netty would replace the version that Artemis runs on. -->
-              <groupId>io.netty</groupId>
-              <artifactId>*</artifactId>
-            </exclusion>
-          </exclusions>
-        </dependency>
-        <dependency>
-          <groupId>io.nats</groupId>
-          <artifactId>jnats</artifactId>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>org.apache.artemis</groupId>
-          <artifactId>artemis-server</artifactId>
-          <scope>test</scope>
-          <exclusions>
-            <exclusion>
-              <!-- Only clustered brokers use JGroups. -->
-              <groupId>org.jgroups</groupId>
-              <artifactId>jgroups</artifactId>
-            </exclusion>
-          </exclusions>
-        </dependency>
-        <dependency>
-          <groupId>com.github.kagkarlsson</groupId>
-          <artifactId>db-scheduler</artifactId>
-          <version>${db-scheduler.version}</version>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>com.zaxxer</groupId>
-          <artifactId>HikariCP</artifactId>
-          <version>${hikari.version}</version>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>org.postgresql</groupId>
-          <artifactId>postgresql</artifactId>
-          <version>${postgresql.version}</version>
           <scope>test</scope>
         </dependency>
       </dependencies>

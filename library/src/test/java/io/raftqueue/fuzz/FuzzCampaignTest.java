@@ -1,5 +1,6 @@
 package io.raftqueue.fuzz;
 
+import io.raftqueue.simulation.ChildJvm;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -115,10 +116,10 @@ class FuzzCampaignTest {
 
     private static List<String> command(List<String> names, Path directory, Path corpus) {
         List<String> command = new ArrayList<>();
-        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+        command.add(ChildJvm.JAVA);
         command.add("-Xmx256m");
         command.add("-XX:+UseSerialGC");
-        command.add("-XX:TieredStopAtLevel=1"); // otherwise JIT compilation takes most of these few seconds
+        command.add(ChildJvm.QUICK_JIT); // otherwise JIT compilation takes most of these few seconds
         command.add("-XX:+EnableDynamicAgentLoading");
         command.add("-D" + Fuzzer.TARGETS + "=" + String.join(",", names));
         command.add("-cp");

@@ -1,5 +1,6 @@
 package io.raftqueue.http;
 
+import io.raftqueue.simulation.ChildJvm;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.RaftNode;
@@ -54,11 +55,9 @@ class GeneratedClientsTest {
             }
             assertSucceeds(
                     "mvn", "-q", "-B", "-ntp", "-f", PROGRAMS.resolve("pom.xml").toString(), "compile");
-            String java =
-                    Path.of(System.getProperty("java.home"), "bin", "java").toString();
             String classPath = GENERATED.resolve("classes") + ":" + GENERATED.resolve("lib") + "/*";
             for (String client : List.of("http.Use", "okhttp.Use")) {
-                assertSucceeds(java, "-cp", classPath, client, http.address());
+                assertSucceeds(ChildJvm.JAVA, "-cp", classPath, client, http.address());
             }
             if (!Prerequisites.optional(
                     run("python3", "-c", "import pydantic, urllib3, dateutil").status() == 0,

@@ -1,5 +1,6 @@
 package io.raftqueue.jmx;
 
+import io.raftqueue.simulation.ChildJvm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -418,9 +419,7 @@ class NodeBeansTest {
         connector.start();
         try {
             Path probe = Path.of(NodeBeansTest.class.getResource("Probe.java").toURI());
-            Path java = Path.of(System.getProperty("java.home"), "bin", "java");
-            Process console = new ProcessBuilder(
-                            java.toString(),
+            Process console = new ProcessBuilder(ChildJvm.JAVA,
                             probe.toString(),
                             connector.getAddress().toString())
                     .redirectErrorStream(true)

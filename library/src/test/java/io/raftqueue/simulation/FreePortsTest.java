@@ -17,11 +17,7 @@ class FreePortsTest {
     void concurrentJvmsNeverGetTheSamePort() throws Exception {
         Set<Integer> ours = Set.copyOf(FreePorts.of(PORTS));
 
-        Process other = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        OtherJvm.class.getName())
+        Process other = ChildJvm.of(OtherJvm.class)
                 .redirectErrorStream(true)
                 .start();
         String printed = new String(other.getInputStream().readAllBytes(), UTF_8);

@@ -230,7 +230,7 @@ class CertsCommandTest {
                 .bootstrap()
                 .tls(Tls.pem(directory.resolve("node04.pem")))
                 .start()) {
-            node.awaitReady(NodeProcess.TIMEOUT);
+            node.awaitReady(Duration.ofSeconds(90));
         }
     }
 

@@ -1,5 +1,11 @@
 package io.raftqueue.server;
 
+import static io.raftqueue.server.DistFiles.variables;
+import static io.raftqueue.server.DistFiles.imageJvmFlags;
+import static io.raftqueue.server.DistFiles.imageVariables;
+import static io.raftqueue.server.DistFiles.version;
+import static io.raftqueue.server.DistFiles.compose;
+import static io.raftqueue.server.DistFiles.file;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -22,21 +28,6 @@ import org.yaml.snakeyaml.Yaml;
 
 /** Checks that the files in {@code dist} are consistent and document their prerequisites. */
 class DistTest {
-    static String file(String name) throws IOException {
-        return Files.readString(Path.of("dist", name));
-    }
-
-    static JsonNode compose() throws IOException {
-        return new ObjectMapper().valueToTree(new Yaml().load(file("compose.yaml")));
-    }
-
-    /** Returns the project's version. */
-    static String version() throws IOException {
-        Matcher version = Pattern.compile("<version>(.+)</version>").matcher(Files.readString(Path.of("pom.xml")));
-        assertThat(version.find()).isTrue();
-        return version.group(1);
-    }
-
     @Test
     void containersHaveNetworkAndNumericUser() throws Exception {
         String dockerfile = file("Dockerfile");
@@ -85,22 +76,6 @@ class DistTest {
                 .isEmpty();
     }
 
-    /** Returns the environment variables that the image sets for every container. */
-    static Map<String, String> imageVariables() throws IOException {
-        return variables(file("Dockerfile"), "(?m)^(?:ENV)? +(RAFTQUEUE_[A-Z_]+)=(\\S+)");
-    }
-
-    /** Returns the JVM flags that the image uses for every container. */
-    static List<String> imageJvmFlags() throws IOException {
-        Matcher line = Pattern.compile("(?m)^ENTRYPOINT \\[\"java\", (.+), \"-jar\", \"/opt/queue.jar\"]$")
-                .matcher(file("Dockerfile"));
-        assertThat(line.find()).isTrue();
-        return List.of(line.group(1)
-                .replace("\"", "")
-                .replace("@/opt/", "@" + Path.of("dist").toAbsolutePath() + "/")
-                .split(", "));
-    }
-
     /** The backup job connects to the StatefulSet's nodes and trusts their CA. */
     @Test
     void backupCronJobTargetsTheStatefulSet() throws Exception {
@@ -117,15 +92,6 @@ class DistTest {
                 .contains(nodes.object("Certificate", "raftqueue")
                         .at("/spec/secretName")
                         .asText());
-    }
-
-    private static Map<String, String> variables(String text, String pattern) {
-        var variables = new HashMap<String, String>();
-        Pattern.compile(pattern)
-                .matcher(text)
-                .results()
-                .forEach(found -> variables.put(found.group(1), found.group(2)));
-        return variables;
     }
 
     /** The objects refer to each other by names and labels, which Kubernetes does not validate. */

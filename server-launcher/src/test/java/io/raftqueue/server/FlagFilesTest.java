@@ -1,5 +1,6 @@
 package io.raftqueue.server;
 
+import io.raftqueue.simulation.ChildJvm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -71,10 +72,7 @@ class FlagFilesTest {
     @DisabledOnOs(OS.WINDOWS)
     @Tag("gate")
     void flagsFromAPipeReachTheParser() throws IOException, InterruptedException {
-        String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-        String classPath = System.getProperty("java.class.path");
-        Process queue = new ProcessBuilder(
-                        java, "-XX:TieredStopAtLevel=1", "-cp", classPath, Main.class.getName(), "@/dev/stdin")
+        Process queue = ChildJvm.of(Main.class, "@/dev/stdin")
                 .directory(directory.toFile())
                 .start();
         try (var stdin = queue.getOutputStream()) {

@@ -8,16 +8,16 @@ import java.util.List;
 import org.yaml.snakeyaml.Yaml;
 
 /** The objects of a Kubernetes manifest in {@code dist}. */
-record KubernetesFile(List<JsonNode> objects) {
-    static KubernetesFile read(String name) throws IOException {
+public record KubernetesFile(List<JsonNode> objects) {
+    public static KubernetesFile read(String name) throws IOException {
         List<JsonNode> objects = new ArrayList<>();
-        for (Object object : new Yaml().loadAll(DistTest.file(name))) {
+        for (Object object : new Yaml().loadAll(DistFiles.file(name))) {
             objects.add(new ObjectMapper().valueToTree(object));
         }
         return new KubernetesFile(objects);
     }
 
-    JsonNode object(String kind, String name) {
+    public JsonNode object(String kind, String name) {
         return objects.stream()
                 .filter(object -> object.path("kind").asText().equals(kind)
                         && object.path("metadata").path("name").asText().equals(name))

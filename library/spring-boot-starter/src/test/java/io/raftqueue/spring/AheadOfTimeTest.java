@@ -1,5 +1,6 @@
 package io.raftqueue.spring;
 
+import io.raftqueue.simulation.ChildJvm;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.simulation.FreePorts;
@@ -27,8 +28,8 @@ class AheadOfTimeTest {
 
     private String java(String... arguments) throws Exception {
         List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:TieredStopAtLevel=1",
+                ChildJvm.JAVA,
+                ChildJvm.QUICK_JIT,
                 "-Dlogging.level.org.springframework.boot.diagnostics=error",
                 "-cp",
                 classPath()));

@@ -1,5 +1,6 @@
 package io.raftqueue.spring;
 
+import io.raftqueue.simulation.ChildJvm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -53,8 +54,8 @@ class OptionalDependenciesTest {
                 .collect(Collectors.joining(File.pathSeparator));
         Path log = directory.resolve("log");
         Process process = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-XX:TieredStopAtLevel=1",
+                        ChildJvm.JAVA,
+                        ChildJvm.QUICK_JIT,
                         "-Djava.io.tmpdir=" + directory,
                         "-cp",
                         classPath,

@@ -1,5 +1,6 @@
 package io.raftqueue.server.client;
 
+import io.raftqueue.simulation.ChildJvm;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -158,14 +159,7 @@ class ExportImportTest extends ProxiedNodeFixture {
 
     /** Runs {@code queue export --settings} in its own process, because it writes to the real stdout. */
     static List<String> export(Path directory) throws IOException, InterruptedException {
-        String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-        String classPath = System.getProperty("java.class.path");
-        Process export = new ProcessBuilder(
-                        java,
-                        "-XX:TieredStopAtLevel=1",
-                        "-cp",
-                        classPath,
-                        Main.class.getName(),
+        Process export = ChildJvm.of(Main.class,
                         "export",
                         directory.toString(),
                         "--settings")

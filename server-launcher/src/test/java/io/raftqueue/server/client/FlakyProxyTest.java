@@ -1,5 +1,6 @@
 package io.raftqueue.server.client;
 
+import io.raftqueue.simulation.ChildJvm;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -361,11 +362,7 @@ class FlakyProxyTest extends ProxiedNodeFixture {
             return loseResponse(request);
         };
         injectFaults(sending(), signals, rejectWith(502), rejectWith(502), ProxiedNodeFixture::tooLarge);
-        String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-        var line = new ArrayList<>(List.of(java, "-XX:TieredStopAtLevel=1", "-cp"));
-        line.addAll(List.of(System.getProperty("java.class.path"), Main.class.getName()));
-        line.addAll(List.of("send", name, "--server=" + address()));
-        command.complete(new ProcessBuilder(line).start());
+        command.complete(ChildJvm.of(Main.class, "send", name, "--server=" + address()).start());
         try (var stdin = command.join().getOutputStream()) {
             stdin.write("a\n".getBytes(UTF_8));
         }

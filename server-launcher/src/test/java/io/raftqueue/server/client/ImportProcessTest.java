@@ -1,5 +1,6 @@
 package io.raftqueue.server.client;
 
+import io.raftqueue.simulation.ChildJvm;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.server.Main;
@@ -15,11 +16,7 @@ import org.junit.jupiter.api.Test;
 @Tag("slow")
 class ImportProcessTest extends ProxiedNodeFixture {
     private Process startImport() throws IOException {
-        String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-        var line = new ArrayList<>(List.of(java, "-XX:TieredStopAtLevel=1", "-cp"));
-        line.addAll(List.of(System.getProperty("java.class.path"), Main.class.getName()));
-        line.addAll(List.of("import", "--to=" + name, "--server=" + address()));
-        return new ProcessBuilder(line).start();
+        return ChildJvm.of(Main.class, "import", "--to=" + name, "--server=" + address()).start();
     }
 
     @Test

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.Postgres;
-import io.raftqueue.simulation.SmallJvm;
+import io.raftqueue.simulation.ChildJvm;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -90,7 +90,7 @@ class ShopCrashTest {
                     .toList();
             log = directory.resolve(id + "-" + logs.size() + ".log");
             logs.add(log);
-            process = SmallJvm.start(
+            process = ChildJvm.startSmall(
                     LifecycleProbe.class,
                     log,
                     "--server.address=localhost",

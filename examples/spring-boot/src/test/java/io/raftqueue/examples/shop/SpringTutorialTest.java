@@ -1,5 +1,6 @@
 package io.raftqueue.examples.shop;
 
+import io.raftqueue.simulation.ChildJvm;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -78,8 +79,8 @@ class SpringTutorialTest {
 
         Path output = directory.resolve("output");
         service = new ProcessBuilder(
-                        System.getProperty("java.home") + "/bin/java",
-                        "-XX:TieredStopAtLevel=1",
+                        ChildJvm.JAVA,
+                        ChildJvm.QUICK_JIT,
                         "-cp",
                         classPath,
                         "com.example.demo.DemoApplication",

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.simulation.FreePorts;
-import io.raftqueue.simulation.SmallJvm;
+import io.raftqueue.simulation.ChildJvm;
 import io.raftqueue.spring.lifecycle.Journal.Kind;
 import io.raftqueue.spring.lifecycle.Journal.Line;
 import java.io.IOException;
@@ -185,7 +185,7 @@ final class Platform implements AutoCloseable {
             arguments.add("--raftqueue.queues." + queue + ".max-deliveries=2");
             arguments.add("--raftqueue.queues." + queue + ".lease=" + lease);
         }
-        Process process = SmallJvm.start(
+        Process process = ChildJvm.startSmall(
                 List.of("-Djdk.net.hosts.file=" + directory.resolve("hosts")),
                 Service.class,
                 directory.resolve(instance.name() + ".log"),

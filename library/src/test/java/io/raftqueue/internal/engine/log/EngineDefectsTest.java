@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.log;
 
+import io.raftqueue.simulation.ChildJvm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -129,11 +130,7 @@ class EngineDefectsTest {
 
     @Test
     void secondProcessIsRejectedImmediately(@TempDir Path directory) throws Exception {
-        Process holder = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        DirectoryHolder.class.getName(),
+        Process holder = ChildJvm.of(DirectoryHolder.class,
                         directory.toString())
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
@@ -154,12 +151,7 @@ class EngineDefectsTest {
         try (LogFixture f = LogFixture.open(NioDirectory.open(directory))) {
             assertThatThrownBy(() -> LogFixture.open(NioDirectory.open(directory)))
                     .isInstanceOf(DirectoryInUseException.class);
-            Process other = new ProcessBuilder(
-                            Path.of(System.getProperty("java.home"), "bin", "java")
-                                    .toString(),
-                            "-cp",
-                            System.getProperty("java.class.path"),
-                            DirectoryHolder.class.getName(),
+            Process other = ChildJvm.of(DirectoryHolder.class,
                             directory.toString())
                     .redirectErrorStream(true)
                     .start();

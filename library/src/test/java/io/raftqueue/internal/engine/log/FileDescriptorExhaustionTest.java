@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.log;
 
+import io.raftqueue.simulation.ChildJvm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -32,12 +33,11 @@ class FileDescriptorExhaustionTest {
     void logWaitsForDescriptorsAndResumes(String language, @TempDir Path directory) throws Exception {
         assumeTrue(Files.isExecutable(Path.of("/bin/sh")));
         Path output = directory.resolve("output");
-        String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
         ProcessBuilder command = new ProcessBuilder(
                         "/bin/sh",
                         "-c",
                         "ulimit -n 200 && exec \"$0\" \"$@\"",
-                        java,
+                        ChildJvm.JAVA,
                         // Otherwise the JIT opens cgroup files at any time, and so frees a descriptor later.
                         "-XX:-UseDynamicNumberOfCompilerThreads",
                         "-cp",

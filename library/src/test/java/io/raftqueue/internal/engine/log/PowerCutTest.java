@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.log;
 
+import io.raftqueue.simulation.ChildJvm;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.engine.log.disk.NioDirectory;
@@ -70,11 +71,7 @@ class PowerCutTest {
     }
 
     private static long writeUntilCut(Path mount, int cut, long millis) throws Exception {
-        Process writer = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        Writer.class.getName(),
+        Process writer = ChildJvm.of(Writer.class,
                         mount.resolve("data").toString(),
                         Integer.toString(cut))
                 .redirectError(ProcessBuilder.Redirect.DISCARD)

@@ -11,7 +11,7 @@ import io.raftqueue.SendOptions;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.simulation.FreePorts;
-import io.raftqueue.simulation.SmallJvm;
+import io.raftqueue.simulation.ChildJvm;
 import io.raftqueue.spring.Applications;
 import io.raftqueue.spring.Applications.StarterOnly;
 import io.raftqueue.spring.QueueTemplate;
@@ -118,7 +118,7 @@ class MySqlOutboxCrashTest {
         void start() throws IOException {
             customer = "customer" + ++starts;
             log = directory.resolve(customer + ".log");
-            process = SmallJvm.start(Shop.class, log, customer, url, address);
+            process = ChildJvm.startSmall(Shop.class, log, customer, url, address);
         }
 
         void awaitOrders() {

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.Delivery;
 import io.raftqueue.simulation.FreePorts;
-import io.raftqueue.simulation.SmallJvm;
+import io.raftqueue.simulation.ChildJvm;
 import io.raftqueue.spring.Applications;
 import io.raftqueue.spring.Applications.StarterOnly;
 import io.raftqueue.spring.QueueScheduled;
@@ -66,7 +66,7 @@ class ScheduledCrashTest {
     }
 
     private void start(int n) throws IOException {
-        processes[n] = SmallJvm.start(
+        processes[n] = ChildJvm.startSmall(
                 Job.class,
                 log(n),
                 "runs=" + directory.resolve("runs"),

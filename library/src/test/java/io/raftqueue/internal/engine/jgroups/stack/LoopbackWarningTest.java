@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.jgroups.stack;
 
+import io.raftqueue.simulation.ChildJvm;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.RaftNode;
@@ -35,12 +36,7 @@ class LoopbackWarningTest {
 
     private static List<String> run(Class<?> application, Path directory) throws Exception {
         Path output = directory.resolve("output");
-        Process process = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-XX:TieredStopAtLevel=1",
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        application.getName(),
+        Process process = ChildJvm.of(application,
                         directory.toString(),
                         "127.0.0.1:" + FreePorts.one())
                 .redirectErrorStream(true)

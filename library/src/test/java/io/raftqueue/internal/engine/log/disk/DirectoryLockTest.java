@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.log.disk;
 
+import io.raftqueue.simulation.ChildJvm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
@@ -46,11 +47,7 @@ class DirectoryLockTest {
     }
 
     private static Process start(Path directory, String owner) throws IOException {
-        return new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        LockingProcess.class.getName(),
+        return ChildJvm.of(LockingProcess.class,
                         directory.toString(),
                         owner)
                 .redirectErrorStream(true)

@@ -1,0 +1,71 @@
+package io.raftqueue.benchmark.library;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.RaftQueue;
+import io.raftqueue.benchmark.Load;
+import io.raftqueue.codec.PayloadCodec;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jgroups.raft.RaftHandle;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Compares 100-byte sends through the leader, each durable on a majority, with plain jgroups-raft and an empty state
+ * machine. Both run as three nodes in this JVM, in alternating rounds.
+ *
+ * <pre>mvn -pl library test -Dtest=SendBenchmark -Dgroups=benchmark -DexcludedGroups=none</pre>
+ */
+@Tag("benchmark")
+final class SendBenchmark {
+    private static final byte[] PAYLOAD = new byte[100];
+    private static final int ROUNDS = Integer.getInteger("benchmark.rounds", 5);
+
+    @TempDir
+    Path directory;
+
+    @Test
+    void sendsVersusJGroupsRaft() throws Exception {
+        try (StockEngine stock = new StockEngine(directory.resolve("stock"), 3);
+                var raftQueue = new ThreeNodes(directory.resolve("ours"))) {
+            RaftHandle handle = stock.awaitLeader(Duration.ofSeconds(30));
+            RaftQueue<byte[]> leader = raftQueue.leader().queue("default", PayloadCodec.bytes());
+            RaftQueue<byte[]> follower = raftQueue.follower().queue("default", PayloadCodec.bytes());
+            for (int window : new int[] {1, 64, 256}) {
+                int count = window == 1 ? 2_000 : 60_000;
+                List<Double> ratios = new ArrayList<>();
+                run(window, count, () -> StockEngine.append(handle, PAYLOAD));
+                run(window, count, () -> leader.sendAsync(PAYLOAD));
+                run(window, count, () -> follower.sendAsync(PAYLOAD));
+                for (int round = 0; round < ROUNDS; round++) {
+                    double baseline = run(window, count, () -> StockEngine.append(handle, PAYLOAD));
+                    double onLeader = run(window, count, () -> leader.sendAsync(PAYLOAD));
+                    double onFollower = run(window, count, () -> follower.sendAsync(PAYLOAD));
+                    ratios.add(onLeader / baseline);
+                    System.out.printf(
+                            Locale.ROOT,
+                            "in flight %3d: bare engine %7.0f/s, queue on leader %7.0f/s (%.2f x), on follower %7.0f/s%n",
+                            window,
+                            baseline,
+                            onLeader,
+                            onLeader / baseline,
+                            onFollower);
+                }
+                double median = ratios.stream().sorted().toList().get(ratios.size() / 2);
+                System.out.printf(Locale.ROOT, "in flight %3d: median ratio %.2f%n", window, median);
+            }
+            assertThat(leader.size()).isPositive();
+        }
+    }
+
+    private static double run(int window, int count, Supplier<? extends CompletableFuture<?>> send) throws Exception {
+        return Load.run(window, count, send).perSecond();
+    }
+}

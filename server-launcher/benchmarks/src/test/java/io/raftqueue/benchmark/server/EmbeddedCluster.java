@@ -1,0 +1,93 @@
+package io.raftqueue.benchmark.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.RaftNode;
+import io.raftqueue.Role;
+import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.simulation.FreePorts;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/** Three JVMs that each embed a member with its defaults, and can run {@link BesideRabbitIT#EMBEDDED_CASES} or jobs on it. */
+final class EmbeddedCluster implements AutoCloseable {
+    private static final int SIZE = 3;
+    private static final String ROLE_REQUEST = "role";
+
+    private final ProcessGroup processes;
+    private final List<LoadJvm> members = new ArrayList<>();
+
+    EmbeddedCluster(Path directory, Path jar, Map<String, String> environment) throws IOException {
+        processes = new ProcessGroup(directory, environment);
+        List<Integer> ports = FreePorts.of(SIZE);
+        String addresses = IntStream.range(0, SIZE)
+                .mapToObj(i -> "node" + i + "=127.0.0.1:" + ports.get(i))
+                .collect(Collectors.joining(","));
+        for (int i = 0; i < SIZE; i++) {
+            members.add(
+                    new LoadJvm(processes, "node" + i, jar, List.of(), EmbeddedCluster.class, "node" + i, addresses));
+        }
+    }
+
+    /** Runs one member. The arguments are its id, which also names its directory, and the list of members. */
+    public static void main(String[] arguments) throws Exception {
+        LoadJvm.serve(() -> startMember(arguments[0], arguments[1].split(",")));
+    }
+
+    private static LoadJvm.Responder startMember(String id, String[] addresses) throws InterruptedException {
+        RaftNode node = RaftNode.builder()
+                .id(id)
+                .directory(Path.of(id))
+                .members(addresses)
+                .start();
+        node.awaitReady(Duration.ofMinutes(1));
+        var workloads = new Workloads(0, noPort -> new RaftQueueBrokerClient(node));
+        Map<String, Case.Measurement> byLabel =
+                BesideRabbitIT.EMBEDDED_CASES.stream().collect(Collectors.toMap(Case::label, Case::measurement));
+        var load = new EmbeddedLoad(new EmbeddedRaftQueue(node.queue("jobs", PayloadCodec.bytes())));
+        return request -> request.equals(ROLE_REQUEST)
+                ? node.status().role().name()
+                : byLabel.containsKey(request) ? byLabel.get(request).of(workloads) : load.respondTo(request);
+    }
+
+    /** Measures the case inside the first member that has this role. */
+    double measure(Case measured, Role role) throws IOException {
+        LoadJvm member = firstWith(role);
+        double result = Double.parseDouble(member.ask(measured.label()));
+        assertStillHas(member, role);
+        return result;
+    }
+
+    /** Waits until all members are ready. */
+    LoadJvm firstWith(Role role) throws IOException {
+        List<Role> roles = new ArrayList<>();
+        for (LoadJvm member : members) {
+            roles.add(roleOf(member));
+        }
+        assertThat(roles).contains(role);
+        return members.get(roles.indexOf(role));
+    }
+
+    static void assertStillHas(LoadJvm member, Role role) throws IOException {
+        assertThat(roleOf(member)).as("the role after the measurement").isEqualTo(role);
+    }
+
+    List<Long> pids() {
+        return members.stream().map(LoadJvm::pid).toList();
+    }
+
+    private static Role roleOf(LoadJvm member) throws IOException {
+        return Role.valueOf(member.ask(ROLE_REQUEST));
+    }
+
+    @Override
+    public void close() {
+        processes.close();
+    }
+}

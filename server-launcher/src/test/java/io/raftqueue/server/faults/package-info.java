@@ -1,5 +1,0 @@
-/** Fault injection for real processes: network partitions, slow or failing disks, and clock jumps. */
-@NullMarked
-package io.raftqueue.server.faults;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,146 @@
+package io.raftqueue.system.disks;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.simulation.Prerequisites;
+import io.raftqueue.system.faults.FaultyDisk;
+import io.raftqueue.system.faults.FaultyDisk.Count;
+import io.raftqueue.system.harness.NodeProcess;
+import io.raftqueue.system.harness.Processes;
+import io.raftqueue.system.harness.ThreeNodeCluster;
+import io.raftqueue.system.traffic.CheckedClients;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.ToIntFunction;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * The disk of one running node returns errors or short writes while clients use all three nodes. Tests one error per
+ * role by default; use {@code -Dqueue.disks=all} for all. Requires Linux and cc.
+ */
+@Tag("machine")
+class FaultyDiskIT {
+    private static final boolean ALL = "all".equals(System.getProperty("queue.disks"));
+
+    @RegisterExtension
+    final Processes processes = new Processes();
+
+    private final List<FaultyDisk> disks = new ArrayList<>();
+    private ThreeNodeCluster cluster;
+    private CheckedClients clients;
+
+    enum DiskError {
+        WRITE(FaultyDisk::failWrites, Count.FAILED_WRITES),
+        FSYNC(FaultyDisk::failFsync, Count.FAILED_FSYNCS);
+
+        private final Consumer<FaultyDisk> inject;
+        private final Count count;
+
+        DiskError(Consumer<FaultyDisk> inject, Count count) {
+            this.inject = inject;
+            this.count = count;
+        }
+    }
+
+    private void startCluster() throws Exception {
+        Prerequisites.require(FaultyDisk.isAvailable(), "Linux and a C compiler (cc)");
+        cluster = new ThreeNodeCluster(processes);
+        for (int node = 0; node < 3; node++) {
+            FaultyDisk disk = FaultyDisk.below(cluster.directory(node), processes.directory());
+            cluster.environment(node, disk.environment());
+            disks.add(disk);
+        }
+        cluster.startAll();
+        assertThat(disks).allSatisfy(disk -> assertThat(disk.processes()).isPositive());
+        clients = processes.register(CheckedClients.start(cluster, 2, 20));
+        awaitSends(100);
+    }
+
+    private void awaitSends(int count) {
+        long before = clients.acknowledged();
+        await("sends succeed").atMost(NodeProcess.TIMEOUT).until(() -> clients.acknowledged() > before + count);
+    }
+
+    private void assertOnlyFaultyNodeExits(ToIntFunction<ThreeNodeCluster> selectNode, DiskError error)
+            throws Exception {
+        startCluster();
+        int node = selectNode.applyAsInt(cluster);
+        NodeProcess failing = cluster.node(node);
+        error.inject.accept(disks.get(node));
+
+        await("the node reports its failure").atMost(NodeProcess.TIMEOUT).untilAsserted(() -> {
+            assertThat(failing.get("/readyz").status()).isEqualTo(503);
+            assertThat(failing.get("/readyz").body()).contains("failed: ").contains("Input/output error");
+        });
+        awaitSends(100);
+        assertThat(failing.awaitExit()).isEqualTo(1);
+        assertThat(failing.err()).anyMatch(line -> line.contains(ThreeNodeCluster.id(node) + " stopped: "));
+        assertThat(disks.get(node).count(error.count)).isPositive();
+
+        disks.get(node).heal();
+        cluster.start(node);
+        cluster.awaitFormed();
+        awaitSends(100);
+        assertThat(clients.drainAndCheck(node))
+                .as("%s, %s", clients, disks.get(node))
+                .isEmpty();
+        System.out.println(error + " on " + ThreeNodeCluster.id(node) + ": " + clients);
+    }
+
+    static List<DiskError> errorsOfAFollower() {
+        return ALL ? List.of(DiskError.values()) : List.of(DiskError.WRITE);
+    }
+
+    static List<DiskError> errorsOfALeader() {
+        return ALL ? List.of(DiskError.values()) : List.of(DiskError.FSYNC);
+    }
+
+    @ParameterizedTest
+    @MethodSource("errorsOfAFollower")
+    void followerWithDiskErrorsExitsWithClearMessage(DiskError error) throws Exception {
+        assertOnlyFaultyNodeExits(cluster -> (cluster.leader() + 1) % 3, error);
+    }
+
+    @ParameterizedTest
+    @MethodSource("errorsOfALeader")
+    void leaderWithDiskErrorsExitsWithClearMessage(DiskError error) throws Exception {
+        assertOnlyFaultyNodeExits(ThreeNodeCluster::leader, error);
+    }
+
+    @Test
+    void shortWritesAreContinued() throws Exception {
+        startCluster();
+        disks.forEach(FaultyDisk::shortWrites);
+        awaitSends(300);
+        for (int node = 0; node < 3; node++) {
+            // Large enough that new segments are also created with short writes.
+            for (int i = 0; i < 15; i++) {
+                assertThat(cluster.node(node)
+                                .post("/queues/bulk/messages", "x".repeat(300_000))
+                                .status())
+                        .isEqualTo(201);
+            }
+            assertThat(cluster.node(node).post("/snapshot", "").status()).isEqualTo(204);
+        }
+        for (int node = 0; node < 3; node++) {
+            cluster.node(node).kill();
+        }
+        for (int node = 0; node < 3; node++) {
+            cluster.start(node);
+        }
+        cluster.awaitFormed();
+        awaitSends(100);
+        assertThat(clients.drainAndCheck(1)).as("%s", clients).isEmpty();
+        System.out.println("short writes, killed, restarted: " + clients);
+        assertThat(disks)
+                .allSatisfy(disk -> assertThat(disk.count(Count.SHORTENED_WRITES))
+                        .as("%s", disk)
+                        .isGreaterThan(100));
+    }
+}

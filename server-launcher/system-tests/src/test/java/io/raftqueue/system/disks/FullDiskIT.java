@@ -1,0 +1,263 @@
+package io.raftqueue.system.disks;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.internal.engine.log.LogInspector;
+import io.raftqueue.server.client.NodeClient.Response;
+import io.raftqueue.simulation.Prerequisites;
+import io.raftqueue.system.faults.LoopDisk;
+import io.raftqueue.system.harness.NodeProcess;
+import io.raftqueue.system.harness.Processes;
+import io.raftqueue.system.harness.ThreeNodeCluster;
+import io.raftqueue.system.traffic.CheckedClients;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Fills the disks of running nodes under load, to just below the watermark or to the last block, and frees them again.
+ * No send is acknowledged unless a majority has it on disk, takes continue, no process exits, and sends resume once
+ * there is free space. Runs some cases by default; use {@code -Dqueue.disks=all} for all. Requires root, loop devices
+ * and python3.
+ */
+@Tag("machine")
+class FullDiskIT {
+    private static final String SELECTION = "queue.disks";
+    private static final int MEGABYTES = 300;
+    private static final List<Integer> ALL = List.of(0, 1, 2);
+    private static final String BULK = "x".repeat(500_000);
+
+    @RegisterExtension
+    final Processes processes = new Processes();
+
+    private final List<LoopDisk> disks = new ArrayList<>();
+    private ThreeNodeCluster cluster;
+    private CheckedClients clients;
+
+    enum Level {
+        BELOW_WATERMARK,
+        LAST_BLOCK
+    }
+
+    static List<Level> levels() {
+        return "all".equals(System.getProperty(SELECTION)) ? List.of(Level.values()) : List.of(Level.LAST_BLOCK);
+    }
+
+    private void startCluster() throws Exception {
+        Prerequisites.require(LoopDisk.isAvailable(), "root, loop devices and python3");
+        cluster = new ThreeNodeCluster(processes);
+        for (int node = 0; node < 3; node++) {
+            Path image = processes.directory().resolve(ThreeNodeCluster.id(node) + ".img");
+            disks.add(processes.register(LoopDisk.mount(image, cluster.directory(node), MEGABYTES)));
+        }
+        cluster.startAll();
+        clients = processes.register(CheckedClients.start(cluster, 2, 20));
+        awaitSends();
+    }
+
+    private List<Integer> followers() {
+        int leader = cluster.leader();
+        return List.of((leader + 1) % 3, (leader + 2) % 3);
+    }
+
+    private void fill(List<Integer> nodes, Level level) throws IOException {
+        for (int node : nodes) {
+            LoopDisk disk = disks.get(node);
+            long watermark = disk.totalBytes() / 20;
+            disk.fillUpTo(level == Level.LAST_BLOCK ? 0 : watermark - (1 << 20));
+            assertThat(disk.usableBytes())
+                    .as("free on %s", ThreeNodeCluster.id(node))
+                    .isLessThan(watermark);
+        }
+    }
+
+    private void awaitSends() {
+        long before = clients.acknowledged();
+        await("sends succeed").atMost(NodeProcess.TIMEOUT).until(() -> clients.acknowledged() > before + 100);
+    }
+
+    /** Waits until every node rejects sends, and checks that nothing is acknowledged afterwards. */
+    private void awaitRejections() throws InterruptedException {
+        await("507 on every node").atMost(NodeProcess.TIMEOUT).untilAsserted(() -> {
+            for (int node = 0; node < 3; node++) {
+                Response response = cluster.node(node).post("/queues/probe/messages?timeout=2s", "probe");
+                assertThat(response.status()).as("%s", response).isEqualTo(507);
+                assertThat(response.body()).contains("urn:raftqueue:not-applied:storage-full");
+            }
+        });
+        pause(4_000); // let sends that were already in flight complete
+        long acknowledged = clients.acknowledged();
+        pause(2_000);
+        assertThat(clients.acknowledged()).as("nothing is acknowledged").isEqualTo(acknowledged);
+    }
+
+    private static void pause(long millis) throws InterruptedException {
+        new CountDownLatch(1).await(millis, TimeUnit.MILLISECONDS);
+    }
+
+    /**
+     * Checks that the original processes are still running, agree, and hold all acknowledged messages, and that their
+     * logs are intact.
+     */
+    private void finish() throws Exception {
+        awaitSends();
+        assertThat(clients.drainAndCheck(2)).as("%s", clients).isEmpty();
+        System.out.println(clients);
+        await("all nodes have the same applied index")
+                .atMost(NodeProcess.TIMEOUT)
+                .until(() -> applied().size() == 1);
+        await("all nodes are ready").atMost(NodeProcess.TIMEOUT).untilAsserted(() -> {
+            for (int node = 0; node < 3; node++) {
+                Response ready = cluster.node(node).get("/readyz");
+                assertThat(ready.status()).as("%s", ready).isEqualTo(200);
+            }
+        });
+        for (int node = 0; node < 3; node++) {
+            assertThat(cluster.node(node).terminate()).isZero();
+            LogInspector.Report report =
+                    LogInspector.of(cluster.directory(node)).verify();
+            assertThat(report.intact()).as("%s", report.lines()).isTrue();
+        }
+    }
+
+    private Set<String> applied() throws InterruptedException {
+        var indexes = new TreeSet<String>();
+        for (int node = 0; node < 3; node++) {
+            indexes.add(cluster.node(node).stat("applied_index"));
+        }
+        return indexes;
+    }
+
+    /** Sends messages of half a megabyte and returns the response statuses. */
+    private Set<Integer> sendBulk(int megabytes, List<Integer> nodes) throws IOException, InterruptedException {
+        var statuses = new TreeSet<Integer>();
+        for (int i = 0; i < 2 * megabytes; i++) {
+            statuses.add(cluster.node(nodes.get(i % nodes.size()))
+                    .post("/queues/bulk/messages?timeout=5s", BULK)
+                    .status());
+        }
+        return statuses;
+    }
+
+    @ParameterizedTest
+    @MethodSource("levels")
+    @EnabledIfSystemProperty(named = SELECTION, matches = "all")
+    void oneFollowerIsFull(Level level) throws Exception {
+        startCluster();
+        int full = followers().get(0);
+        fill(List.of(full), level);
+
+        List<Integer> others = List.of((full + 1) % 3, (full + 2) % 3);
+        assertThat(sendBulk(80, others)).as("the others are a majority").containsExactly(201);
+        awaitSends();
+        NodeProcess fullNode = cluster.node(full);
+        for (String path : List.of("/queues/bulk/messages", "/queues/bulk/receive")) {
+            await("the full node rejects the request as not applied").untilAsserted(() -> {
+                Response response = fullNode.post(path + "?timeout=1s", "x");
+                assertThat(response.status()).as("%s", response).isEqualTo(507);
+                assertThat(response.body()).contains("urn:raftqueue:not-applied:storage-full");
+            });
+        }
+        assertThat(fullNode.get("/readyz").status()).isEqualTo(503);
+        disks.get(full).free();
+        await("the node catches up")
+                .atMost(NodeProcess.TIMEOUT)
+                .untilAsserted(
+                        () -> assertThat(fullNode.get("/readyz").status()).isEqualTo(200));
+        finish();
+    }
+
+    /** A node with free space takes over, and sends succeed on every node. */
+    @ParameterizedTest
+    @MethodSource("levels")
+    @EnabledIfSystemProperty(named = SELECTION, matches = "all")
+    void theLeaderIsFull(Level level) throws Exception {
+        startCluster();
+        int full = cluster.leader();
+        fill(List.of(full), level);
+
+        // The leader keeps its role for a few seconds in case space is freed.
+        await("another node is leader").atMost(NodeProcess.TIMEOUT).until(() -> cluster.leader() != full);
+        assertThat(sendBulk(1, ALL)).containsExactly(201);
+        awaitSends();
+        disks.get(full).free();
+        finish();
+    }
+
+    @ParameterizedTest
+    @MethodSource("levels")
+    @EnabledIfSystemProperty(named = SELECTION, matches = "all")
+    void bothFollowersAreFull(Level level) throws Exception {
+        startCluster();
+        List<Integer> full = followers();
+        fill(full, level);
+
+        awaitRejections();
+        assertThat(sendBulk(1, ALL)).containsExactly(507);
+        for (int node : full) {
+            disks.get(node).free();
+        }
+        finish();
+    }
+
+    @ParameterizedTest
+    @MethodSource("levels")
+    void allThreeAreFull(Level level) throws Exception {
+        startCluster();
+        fill(ALL, level);
+
+        awaitRejections();
+        clients.drain(1);
+        for (LoopDisk disk : disks) {
+            disk.free();
+        }
+        finish();
+    }
+
+    /** No space is freed externally: draining the queue must release it. */
+    @Test
+    @EnabledIfSystemProperty(named = SELECTION, matches = "all")
+    void allThreeAreFullOfMessagesAndDrained() throws Exception {
+        startCluster();
+        assertThat(sendBulk(120, ALL)).containsExactly(201);
+        fill(ALL, Level.LAST_BLOCK);
+
+        awaitRejections();
+        int taken = 0;
+        while (cluster.node(taken % 3).post("/queues/bulk/receive", "").status() == 200) {
+            taken++;
+        }
+        assertThat(taken).isEqualTo(240);
+        finish();
+    }
+
+    /** The leader and its disk are lost, so the two full followers must hold all acknowledged messages. */
+    @Test
+    void fullFollowersHoldAcknowledgedMessages() throws Exception {
+        startCluster();
+        int leader = cluster.leader();
+        fill(followers(), Level.LAST_BLOCK);
+        sendBulk(40, ALL);
+        clients.stop();
+
+        cluster.node(leader).kill();
+        int other = (leader + 1) % 3;
+        await("another node is leader")
+                .atMost(NodeProcess.TIMEOUT)
+                .until(() -> List.of(ThreeNodeCluster.id(other), ThreeNodeCluster.id((leader + 2) % 3))
+                        .contains(cluster.node(other).stat("leader")));
+        assertThat(clients.drainAndCheck(other)).as("%s", clients).isEmpty();
+    }
+}

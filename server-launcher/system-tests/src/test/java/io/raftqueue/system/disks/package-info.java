@@ -1,0 +1,2 @@
+/** Disks that are slow, full, failing or damaged, and power cuts. */
+package io.raftqueue.system.disks;

@@ -1,0 +1,53 @@
+package io.raftqueue.system.harness;
+
+import io.raftqueue.simulation.ChildJvm;
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.WRITE;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+
+/**
+ * A class data sharing (CDS) archive of the jar, like the one that the {@code queue} script creates. It halves the
+ * startup time.
+ */
+final class CdsArchive {
+    static final List<String> FLAGS = List.of("-XX:SharedArchiveFile=" + archive(), "-Xlog:cds*=off");
+
+    private CdsArchive() {}
+
+    /** Returns the archive, which the first test JVM creates. */
+    private static Path archive() {
+        Path jar = Path.of(System.getProperty("queue.jar")).toAbsolutePath();
+        Path archive = Path.of(jar + ".jsa");
+        try (var shared = FileChannel.open(Path.of(archive + ".lock"), CREATE, WRITE);
+                var lock = shared.lock()) {
+            if (!Files.exists(archive)
+                    || Files.getLastModifiedTime(archive).compareTo(Files.getLastModifiedTime(jar)) < 0) {
+                Files.deleteIfExists(archive);
+                Path log = Path.of(archive + ".log");
+                Process demo = new ProcessBuilder(
+                                ChildJvm.JAVA,
+                                ChildJvm.QUICK_JIT,
+                                "-XX:ArchiveClassesAtExit=" + archive,
+                                "-jar",
+                                jar.toString(),
+                                "demo",
+                                "--once")
+                        .redirectErrorStream(true)
+                        .redirectOutput(log.toFile())
+                        .start();
+                if (demo.onExit().join().exitValue() != 0) {
+                    throw new IllegalStateException("the demo failed: " + Files.readString(log));
+                }
+            }
+            return archive;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}

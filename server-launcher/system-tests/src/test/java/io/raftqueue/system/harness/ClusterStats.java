@@ -1,0 +1,51 @@
+package io.raftqueue.system.harness;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.IntStream;
+
+/**
+ * What some nodes report about their cluster.
+ *
+ * @param stats each node's response to GET /stats, or a missing node if it gave none
+ */
+public record ClusterStats(List<JsonNode> stats) {
+    /** Returns the number of voters in one node's configuration. */
+    public static int voters(JsonNode stats) {
+        return stats.path("latest_configuration").asText().split("Suffrage:Voter", -1).length - 1;
+    }
+
+    /** Returns the indexes of the nodes that consider themselves the leader. */
+    public List<Integer> leaders() {
+        return IntStream.range(0, stats.size())
+                .filter(node -> stats.get(node).path("state").asText().equals("Leader"))
+                .boxed()
+                .toList();
+    }
+
+    /** Returns the index of the leader with the highest term. */
+    public Optional<Integer> newestLeader() {
+        return leaders().stream()
+                .max(Comparator.comparingLong(
+                        node -> stats.get(node).path("term").asLong()));
+    }
+
+    /** Whether every node knows a leader and this many voters. */
+    public boolean isFormed(int voters) {
+        return stats.stream()
+                .allMatch(node ->
+                        voters(node) == voters && !node.path("leader").asText().isEmpty());
+    }
+
+    /** Whether all nodes report the same cluster, leader and configuration. */
+    public boolean isUnanimous() {
+        return stats.stream()
+                        .map(node ->
+                                List.of(node.path("cluster"), node.path("leader"), node.path("latest_configuration")))
+                        .distinct()
+                        .count()
+                == 1;
+    }
+}

@@ -1,0 +1,94 @@
+package io.raftqueue.system.harness;
+
+import io.raftqueue.simulation.ChildJvm;
+import io.raftqueue.system.faults.NetworkLab;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * How to start a process, apart from its own arguments.
+ *
+ * @param prefix a command that runs the JVM, such as {@code ip netns exec …}; empty for none
+ * @param environment variables added to this JVM's environment
+ * @param program the JVM arguments that select the program, the jar by default; or a script that starts its own JVM
+ * @param endpoint the address at which this JVM reaches its HTTP API, if different from its -haddr
+ */
+public record Launch(
+        List<String> prefix,
+        Map<String, String> environment,
+        List<String> jvmFlags,
+        List<String> program,
+        Optional<String> endpoint) {
+    private static final Launch PLAIN = new Launch(
+            List.of(), Map.of(), List.of(), List.of("-jar", System.getProperty("queue.jar")), Optional.empty());
+
+    /** Runs the jar in the network and environment of this JVM. */
+    public static Launch plain() {
+        return PLAIN;
+    }
+
+    /** Runs the jar as the given node of a network lab. */
+    public static Launch in(NetworkLab lab, int node) {
+        return new Launch(
+                lab.prefix(node), Map.of(), List.of(), PLAIN.program, Optional.of(lab.localHttpAddress(node)));
+    }
+
+    /** Runs a {@code queue} script, and so the JVM options that users get. */
+    public static Launch script(Path script) {
+        return new Launch(
+                List.of(), Map.of(), List.of(), List.of(script.toAbsolutePath().toString()), Optional.empty());
+    }
+
+    /** Returns the command, up to the program's own arguments. */
+    List<String> command() {
+        var command = new ArrayList<>(prefix);
+        if (program.get(0).startsWith("-")) {
+            command.addAll(List.of(ChildJvm.JAVA, ChildJvm.QUICK_JIT, "-Xshare:auto", "-Xmx256m"));
+            if (program.equals(PLAIN.program)) {
+                command.addAll(CdsArchive.FLAGS);
+            }
+            command.addAll(jvmFlags);
+        }
+        command.addAll(program);
+        return command;
+    }
+
+    public Launch with(Map<String, String> variables) {
+        var all = new HashMap<>(environment);
+        all.putAll(variables);
+        return new Launch(prefix, Map.copyOf(all), jvmFlags, program, endpoint);
+    }
+
+    public Launch withJvmFlags(List<String> flags) {
+        return new Launch(prefix, environment, flags, program, endpoint);
+    }
+
+    /** Uses this file as standard input. */
+    public Launch withInput(Path file) {
+        List<String> shell = List.of(
+                "sh", "-c", "exec \"$@\" < \"$0\"", file.toAbsolutePath().toString());
+        return new Launch(
+                Stream.concat(prefix.stream(), shell.stream()).toList(), environment, jvmFlags, program, endpoint);
+    }
+
+    /** Runs a different jar. */
+    public Launch running(Path jar) {
+        return new Launch(prefix, environment, jvmFlags, List.of("-jar", jar.toString()), endpoint);
+    }
+
+    /** Runs a test main class, with the jar on the class path. */
+    public Launch running(Class<?> main) {
+        return running(main, Path.of(System.getProperty("queue.jar")));
+    }
+
+    /** Runs a test main class with the library classes of the given jar. */
+    public Launch running(Class<?> main, Path jar) {
+        String classPath = jar + ":" + System.getProperty("java.class.path");
+        return new Launch(prefix, environment, jvmFlags, List.of("-cp", classPath, main.getName()), endpoint);
+    }
+}

@@ -1,0 +1,62 @@
+package io.raftqueue.system.launcher;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.simulation.Prerequisites;
+import io.raftqueue.system.harness.NodeProcess;
+import io.raftqueue.system.harness.Processes;
+import io.raftqueue.system.harness.ThreeNodeCluster;
+import java.io.IOException;
+import java.time.Duration;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/**
+ * A node that can no longer write reports the failure, stays up for ten seconds so that monitoring sees it, and exits
+ * with 1.
+ */
+@EnabledOnOs(OS.LINUX)
+class FailedNodeIT {
+    @RegisterExtension
+    final Processes processes = new Processes();
+
+    @Test
+    @Tag("slow")
+    void writeErrorIsReportedBeforeExit() throws Exception {
+        NodeProcess node =
+                processes.start("-leader -id=node01 -dir=./tmp/node01 -raddr=localhost:%d -haddr=localhost:%d"
+                        .formatted(processes.freePort(), processes.freePort()));
+        node.awaitLine("node01 is leader of cluster .*");
+        node.post("/send", ThreeNodeCluster.comment("stored"));
+        Prerequisites.require(failAllWrites(node), "prlimit");
+
+        long failedAt = System.nanoTime();
+        int status = node.post("/send?timeout=2s", ThreeNodeCluster.comment("not stored"))
+                .status();
+
+        assertThat(status).isIn(503, 504);
+        await().untilAsserted(() -> assertThat(node.get("/readyz").status()).isEqualTo(503));
+        assertThat(node.get("/livez").body()).isNotEmpty();
+        assertThat(node.awaitExit()).isEqualTo(1);
+        assertThat(Duration.ofNanos(System.nanoTime() - failedAt))
+                .as("time for monitoring to see the failure")
+                .isGreaterThan(Duration.ofSeconds(9));
+        assertThat(node.err()).anyMatch(line -> line.contains("node01 stopped: "));
+    }
+
+    /** Makes every write beyond the first byte of a file fail in this process. Returns whether that worked. */
+    private static boolean failAllWrites(NodeProcess node) throws InterruptedException {
+        try {
+            return new ProcessBuilder("prlimit", "--fsize=1:1", "--pid=" + node.pid())
+                            .start()
+                            .waitFor()
+                    == 0;
+        } catch (IOException e) {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,207 @@
+package io.raftqueue.system.launcher;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.sun.net.httpserver.HttpServer;
+import io.raftqueue.server.Main;
+import io.raftqueue.server.client.terminal.CommandFailure;
+import io.raftqueue.system.harness.NodeProcess;
+import io.raftqueue.system.harness.Processes;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/**
+ * Tests every invalid command line, environment and directory in bad-input-flags.tsv. Rows that open a directory, and
+ * the first row of each exit code, run the real jar. The rest run in-process, because a JVM for each would take a
+ * minute and give the same result.
+ */
+class FlagsIT {
+    /** Number of rows run concurrently; many of them start a JVM. */
+    private static final int PARALLEL = 2;
+
+    @RegisterExtension
+    final Processes processes = new Processes();
+
+    private final Map<String, String> placeholders = new HashMap<>();
+
+    /** One line of the table. */
+    record Row(int number, String arguments, Map<String, String> environment, int exitCode, String substring) {}
+
+    /** The exit code and output of a command. */
+    private record CommandResult(int exitCode, List<String> out, List<String> err) {}
+
+    @Test
+    @Tag("slow")
+    void everyRowExitsWithItsCodeAndExplanation() throws Exception {
+        HttpServer foreignServer = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        foreignServer.start();
+        var rows = Executors.newFixedThreadPool(PARALLEL);
+        try {
+            NodeProcess live = prepare(foreignServer.getAddress().getPort());
+            var results = new ArrayList<Future<List<String>>>();
+            var exitCodes = new HashSet<Integer>();
+            for (Row row : rows()) {
+                boolean jar = exitCodes.add(row.exitCode()) || row.arguments().contains("-dir=");
+                results.add(rows.submit(() -> run(row, jar)));
+            }
+
+            var problems = new ArrayList<String>();
+            for (Future<List<String>> result : results) {
+                problems.addAll(result.get(3, TimeUnit.MINUTES));
+            }
+
+            assertThat(problems).isEmpty();
+            assertThat(results).hasSizeGreaterThanOrEqualTo(40);
+            assertThat(live.post("/send", "{\"content\":\"still here\"}").status())
+                    .isEqualTo(201);
+            assertThat(live.get("/recieve").body()).isEqualTo("{\"Data\":{\"content\":\"still here\"}}\n");
+        } finally {
+            rows.shutdownNow();
+            foreignServer.stop(0);
+        }
+    }
+
+    private NodeProcess prepare(int foreignPort) throws Exception {
+        int raft = processes.freePort();
+        int http = processes.freePort();
+        Path directory = processes.directory();
+        NodeProcess live = processes.start("-leader -id=live -dir=%s/live -raddr=localhost:%d -haddr=localhost:%d"
+                .formatted(directory, raft, http));
+        placeholders.put("live.dir", directory + "/live");
+        placeholders.put("live.raft", Integer.toString(raft));
+        placeholders.put("live.http", Integer.toString(http));
+
+        int stoppedRaft = processes.freePort();
+        NodeProcess stopped =
+                processes.start("-leader -id=stopped -dir=%s/stopped -raddr=localhost:%d -haddr=localhost:%d"
+                        .formatted(directory, stoppedRaft, processes.freePort()));
+        stopped.awaitLine("stopped is leader of cluster .*");
+        assertThat(stopped.terminate()).isZero();
+        placeholders.put("stopped.raft", Integer.toString(stoppedRaft));
+
+        Path newer = copy(directory.resolve("stopped"), directory.resolve("newer"));
+        Files.writeString(newer.resolve("FORMAT"), "raftqueue-data 99\n");
+        placeholders.put("newer.dir", newer.toString());
+        Path damaged = copy(directory.resolve("stopped"), directory.resolve("damaged"));
+        Files.writeString(damaged.resolve("node.id"), "no identity");
+        placeholders.put("damaged.dir", damaged.toString());
+        placeholders.put(
+                "file.dir", Files.writeString(directory.resolve("file"), "x").toString());
+        placeholders.put("alien.http", Integer.toString(foreignPort));
+        return live.awaitLine("live is leader of cluster .*");
+    }
+
+    private static Path copy(Path directory, Path target) throws IOException {
+        Files.createDirectory(target);
+        try (Stream<Path> files = Files.list(directory)) {
+            for (Path file : files.toList()) {
+                Files.copy(file, target.resolve(file.getFileName()));
+            }
+        }
+        return target;
+    }
+
+    private List<String> run(Row row, boolean jar) throws IOException, InterruptedException {
+        var problems = new ArrayList<String>();
+        Map<String, String> values = new HashMap<>(placeholders);
+        if (row.arguments().contains("{stopped.dir}")) { // a copy for each row: two may run at once
+            Path stopped = processes.directory().resolve("stopped");
+            values.put(
+                    "stopped.dir",
+                    copy(stopped, Path.of(stopped + "-" + row.number())).toString());
+        }
+        values.put("raft", Integer.toString(processes.freePort()));
+        values.put("http", Integer.toString(processes.freePort()));
+        values.put("fresh.dir", processes.directory() + "/fresh" + row.number());
+        String arguments = fill(row.arguments(), values);
+        CommandResult result = jar ? runJar(arguments, row.environment()) : runInProcess(arguments, row.environment());
+        String substring = fill(row.substring(), values);
+        List<String> output = result.exitCode() == 0 ? result.out() : result.err();
+        if (result.exitCode() != row.exitCode()) {
+            problems.add("row " + row.number() + ": not exit code " + row.exitCode() + ": " + result);
+        }
+        if (output.stream().noneMatch(line -> line.contains(substring))) {
+            problems.add("row " + row.number() + ": '" + substring + "' is missing: " + result);
+        }
+        if (result.exitCode() == CommandFailure.RUNTIME && result.err().size() != 1) {
+            problems.add("row " + row.number() + ": a failure must be one line: " + result);
+        }
+        if (result.exitCode() == CommandFailure.USAGE
+                && result.err().stream().noneMatch(l -> l.startsWith("Usage: queue"))) {
+            problems.add("row " + row.number() + ": the usage text is missing: " + result);
+        }
+        return problems;
+    }
+
+    private CommandResult runJar(String arguments, Map<String, String> environment) throws InterruptedException {
+        try (NodeProcess process = NodeProcess.start(processes.directory(), arguments, environment)) {
+            return new CommandResult(process.awaitExit(), process.out(), process.err());
+        }
+    }
+
+    private static CommandResult runInProcess(String arguments, Map<String, String> environment) {
+        var out = new StringWriter();
+        var err = new StringWriter();
+        int exitCode = Main.commandLine(environment)
+                .setOut(new PrintWriter(out, true))
+                .setErr(new PrintWriter(err, true))
+                .execute(arguments.isEmpty() ? new String[0] : arguments.split(" +"));
+        return new CommandResult(
+                exitCode,
+                out.toString().lines().toList(),
+                err.toString().lines().toList());
+    }
+
+    private static String fill(String text, Map<String, String> values) {
+        String filled = text;
+        for (Map.Entry<String, String> value : values.entrySet()) {
+            filled = filled.replace("{" + value.getKey() + "}", value.getValue());
+        }
+        return filled;
+    }
+
+    private static List<Row> rows() throws IOException {
+        try (InputStream table = FlagsIT.class.getResourceAsStream("/bad-input-flags.tsv")) {
+            var rows = new ArrayList<Row>();
+            int number = 0;
+            for (String line : new String(table.readAllBytes(), StandardCharsets.UTF_8).split("\n")) {
+                number++;
+                if (line.startsWith("#")) {
+                    continue;
+                }
+                String[] cells = line.split("\t");
+                var environment = new HashMap<String, String>();
+                Stream.of(cells[1].split(" "))
+                        .filter(word -> word.contains("="))
+                        .forEach(word -> environment.put(
+                                word.substring(0, word.indexOf('=')), word.substring(word.indexOf('=') + 1)));
+                rows.add(new Row(
+                        number,
+                        cells[0].equals("(none)") ? "" : cells[0],
+                        environment,
+                        Integer.parseInt(cells[2]),
+                        cells[3]));
+            }
+            return rows;
+        }
+    }
+}

@@ -1,0 +1,137 @@
+package io.raftqueue.system.launcher;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.server.client.CommandRun;
+import io.raftqueue.system.harness.Launch;
+import io.raftqueue.system.harness.NodeProcess;
+import io.raftqueue.system.harness.Processes;
+import io.raftqueue.system.harness.ThreeNodeCluster;
+import java.io.BufferedReader;
+import java.io.InputStreamReader;
+import java.io.PrintStream;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/** SIGTERM and SIGINT shut a node down gracefully, with exit code 0, within ten seconds. */
+@DisabledOnOs(OS.WINDOWS)
+class ShutdownIT {
+    @RegisterExtension
+    final Processes processes = new Processes();
+
+    @Test
+    @Tag("gate")
+    void leaderTransfersLeadershipSoSendsContinue() throws Exception {
+        var cluster = new ThreeNodeCluster(processes).startAll();
+        int leader = cluster.leader();
+        int follower = (leader + 1) % 3;
+        cluster.send(follower, "before");
+
+        int exitCode = cluster.node(leader).terminate();
+        int status = cluster.send(follower, "after").status();
+
+        assertThat(exitCode).isZero();
+        assertThat(status).isEqualTo(201);
+        assertThat(cluster.node(leader).warnings()).isEmpty();
+        assertThat(cluster.drain(follower)).containsExactly("before", "after");
+        cluster.node(follower)
+                .awaitLine("\\d{4}-\\d\\d-\\d\\dT\\S+ the leader changed from node0" + (leader + 1)
+                        + " to node0\\d in term \\d+");
+    }
+
+    @Test
+    @Tag("gate")
+    void ctrlCStopsSingleNodeAndNodeWaitingToJoin() throws Exception {
+        NodeProcess alone =
+                processes.start("-leader -id=node01 -dir=./tmp/node01 -raddr=localhost:%d -haddr=localhost:%d"
+                        .formatted(processes.freePort(), processes.freePort()));
+        NodeProcess waiting = processes.start("-id=node02 -dir=./tmp/node02 -raddr=localhost:%d -haddr=localhost:%d"
+                .formatted(processes.freePort(), processes.freePort()));
+        alone.awaitLine("node01 is leader of .*");
+        waiting.awaitLine("node02 waits .*");
+
+        assertThat(alone.interrupt()).isZero();
+        assertThat(waiting.interrupt()).isZero();
+    }
+
+    @Test
+    @Tag("gate")
+    void hangupIsLoggedAndIsNoRequestedStop() throws Exception {
+        NodeProcess node =
+                processes.start("-leader -id=node01 -dir=./tmp/node01 -raddr=localhost:%d -haddr=localhost:%d"
+                        .formatted(processes.freePort(), processes.freePort()));
+        node.awaitLine("node01 is leader of .*");
+
+        assertThat(node.hangUp()).isEqualTo(129);
+        assertThat(node.warnings()).singleElement().asString().contains("received SIGHUP");
+    }
+
+    /** The pipe holds 64 KiB on Linux, and is full before the node writes its first line. */
+    @Test
+    @Tag("gate")
+    @EnabledOnOs(OS.LINUX)
+    void nodeServesAndStopsWhileNobodyReadsItsLog(@TempDir Path directory) throws Exception {
+        Path pipe = directory.resolve("log");
+        assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor())
+                .isZero();
+        Launch plain = Launch.plain();
+        List<String> shell = List.of(
+                "sh", "-c", "exec 3<>\"$0\"; head -c 65536 /dev/zero >&3; exec \"$@\" >&3 2>&3", pipe.toString());
+        var launch = new Launch(shell, plain.environment(), plain.jvmFlags(), plain.program(), plain.endpoint());
+        String token = CommandRun.queue(Map.of(), "token", "shop", "send", "-access=" + directory.resolve("access.txt"))
+                .out()
+                .strip();
+        String address = "localhost:" + processes.freePort();
+        try (NodeProcess node = NodeProcess.start(
+                directory,
+                "-leader -id=node01 -dir=data -access=access.txt -raddr=localhost:%d -haddr=%s"
+                        .formatted(processes.freePort(), address),
+                launch)) {
+            await().ignoreExceptions().until(() -> node.get("/readyz").status() == 200);
+
+            assertThat(node.post("/queues/orders/messages", "no token").status())
+                    .as("a request that is written to the audit log")
+                    .isEqualTo(401);
+            CommandRun send = CommandRun.queue(
+                    Map.of("RAFTQUEUE_TOKEN", token), "send", "orders", "stored", "--server=" + address);
+            assertThat(send.code()).as(send.err()).isZero();
+            assertThat(node.terminate()).isZero();
+        }
+    }
+
+    @Test
+    @Tag("gate")
+    void longPollGetsResponseBeforeShutdown() throws Exception {
+        int http = processes.freePort();
+        NodeProcess node =
+                processes.start("-leader -id=node01 -dir=./tmp/node01 -raddr=localhost:%d -haddr=localhost:%d"
+                        .formatted(processes.freePort(), http));
+        node.awaitLine("node01 is leader of .*");
+        try (var socket = new Socket("localhost", http)) {
+            var request = new PrintStream(socket.getOutputStream(), true, StandardCharsets.US_ASCII);
+            var response =
+                    new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.US_ASCII));
+            // The interim response shows that the node has accepted the request. It ignores the body.
+            request.print("GET /recieve?wait=5m HTTP/1.1\r\nHost: localhost\r\n"
+                    + "Expect: 100-continue\r\nContent-Length: 2\r\n\r\n");
+            assertThat(response.readLine()).startsWith("HTTP/1.1 100 ");
+            request.print("{}");
+            node.get("/stats");
+
+            assertThat(node.terminate()).isZero();
+
+            assertThat(response.lines()).anyMatch(line -> line.matches("HTTP/1.1 (200|503) .*"));
+        }
+    }
+}

@@ -1,0 +1,132 @@
+package io.raftqueue.system.operations;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.raftqueue.server.client.NodeClient.Response;
+import io.raftqueue.system.harness.NodeProcess;
+import io.raftqueue.system.harness.Processes;
+import io.raftqueue.system.harness.ThreeNodeCluster;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** Runs {@code queue backup} on a cluster under load, then {@code queue restore} into a new cluster. */
+@Tag("campaign")
+class BackupIT {
+    private static final int SENDERS = 40;
+    private static final int PER_SECOND = 1_000;
+    private static final String ORDERS = "/queues/orders";
+
+    @RegisterExtension
+    final Processes processes = new Processes();
+
+    private final NavigableMap<Long, String> acknowledged = new ConcurrentSkipListMap<>();
+    private final Set<Long> taken = ConcurrentHashMap.newKeySet();
+    private volatile boolean stopped;
+
+    private void send(NodeProcess node, int sender) {
+        long due = System.nanoTime();
+        for (int i = 0; !stopped; i++) {
+            String message = sender + "-" + i;
+            try {
+                Response response = node.post(ORDERS + "/messages", message);
+                if (response.status() == 201) {
+                    acknowledged.put(response.json().path("id").asLong(), message);
+                }
+                due += TimeUnit.SECONDS.toNanos(SENDERS) / PER_SECOND;
+                TimeUnit.NANOSECONDS.sleep(due - System.nanoTime());
+            } catch (IOException e) {
+                throw new java.io.UncheckedIOException(e);
+            } catch (InterruptedException e) {
+                return;
+            }
+        }
+    }
+
+    private void take(NodeProcess node) {
+        try {
+            while (!stopped) {
+                for (long id : receive(node, 20).keySet()) {
+                    taken.add(id);
+                }
+                TimeUnit.MILLISECONDS.sleep(50);
+            }
+        } catch (IOException | InterruptedException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    private static Map<Long, String> receive(NodeProcess node, int max) throws IOException, InterruptedException {
+        Map<Long, String> messages = new TreeMap<>();
+        Response response = node.post(ORDERS + "/receive?max=" + max, "");
+        for (JsonNode message : response.json().path("messages")) {
+            messages.put(message.path("id").asLong(), message.path("payload").asText());
+        }
+        return messages;
+    }
+
+    @Test
+    void restoresMessagesAcknowledgedBeforeBackupInOrder() throws Exception {
+        var cluster = new ThreeNodeCluster(processes).startAll();
+        List<Thread> clients = new ArrayList<>();
+        for (int i = 0; i < SENDERS; i++) {
+            int sender = i;
+            clients.add(new Thread(() -> send(cluster.node(sender % 3), sender)));
+        }
+        clients.add(new Thread(() -> take(cluster.node(1))));
+        clients.forEach(Thread::start);
+        await().atMost(NodeProcess.TIMEOUT).until(() -> acknowledged.size() > 3_000);
+
+        Map<Long, String> before = Map.copyOf(acknowledged);
+        NodeProcess backup = processes.start("backup shop.backup --server=" + cluster.httpAddress(2));
+        assertThat(backup.awaitExit()).as("%s", backup).isZero();
+        int during = acknowledged.size();
+        await().atMost(NodeProcess.TIMEOUT).until(() -> acknowledged.size() > during + 500);
+        stopped = true;
+        for (Thread client : clients) {
+            client.join();
+        }
+
+        NodeProcess restore = processes.start("restore shop.backup restored");
+        assertThat(restore.awaitExit()).as("%s", restore).isZero();
+        String members = "new01=localhost:%d,new02=localhost:%d".formatted(processes.freePort(), processes.freePort());
+        NodeProcess first = processes.start(
+                "-id=new01 -dir=restored -haddr=localhost:" + processes.freePort() + " -members=" + members);
+        NodeProcess second = processes.start(
+                "-id=new02 -dir=second -haddr=localhost:" + processes.freePort() + " -members=" + members);
+        await().atMost(NodeProcess.TIMEOUT).until(() -> ThreeNodeCluster.voters(first) == 2);
+        await().atMost(NodeProcess.TIMEOUT).until(() -> ThreeNodeCluster.voters(second) == 2);
+        long sentLater =
+                first.post(ORDERS + "/messages", "later").json().path("id").asLong();
+
+        NavigableMap<Long, String> restored = new TreeMap<>();
+        for (Map<Long, String> batch = receive(second, 100); !batch.isEmpty(); batch = receive(second, 100)) {
+            assertThat(restored.isEmpty()
+                            || restored.lastKey() < batch.keySet().iterator().next())
+                    .isTrue();
+            restored.putAll(batch);
+        }
+        assertThat(restored.remove(sentLater)).isEqualTo("later");
+        assertThat(sentLater).isGreaterThan(acknowledged.lastKey() + 1_000_000);
+        assertThat(restored.size()).isGreaterThan(1_000);
+        Map<Long, String> expected = new TreeMap<>(acknowledged.headMap(restored.lastKey(), true));
+        expected.putAll(before);
+        expected.keySet().removeIf(id -> taken.contains(id) && !restored.containsKey(id));
+        assertThat(restored).isEqualTo(expected);
+        assertThat(Path.of(processes.directory().toString(), "shop.backup.part"))
+                .doesNotExist();
+    }
+}

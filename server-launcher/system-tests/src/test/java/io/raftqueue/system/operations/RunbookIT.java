@@ -1,0 +1,298 @@
+package io.raftqueue.system.operations;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.raftqueue.server.client.NodeClient.Response;
+import io.raftqueue.system.harness.NodeProcess;
+import io.raftqueue.system.harness.Processes;
+import io.raftqueue.system.harness.ThreeNodeCluster;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/**
+ * Follows the operator instructions in the manual and the log (damaged logs, lost disks, backup and restore) exactly,
+ * and checks that acknowledged messages survive. Update the test whenever one of those instructions changes.
+ */
+@Tag("machine")
+class RunbookIT {
+    private static final List<Integer> ALL = List.of(0, 1, 2);
+
+    @RegisterExtension
+    final Processes processes = new Processes();
+
+    private final List<String> sent = new ArrayList<>();
+    private ThreeNodeCluster cluster;
+
+    @BeforeEach
+    void startCluster() throws Exception {
+        cluster = new ThreeNodeCluster(processes);
+        ALL.forEach(this::start);
+        cluster.awaitFormed();
+        send(0, 3);
+    }
+
+    private void start(int node) {
+        cluster.start(node, cluster.membersCommandLine(node));
+    }
+
+    private void send(int node, int messages) throws Exception {
+        for (int i = 0; i < messages; i++) {
+            String message = "m" + sent.size();
+            assertThat(cluster.send(node, message).status()).isEqualTo(201);
+            sent.add(message);
+        }
+    }
+
+    private void killAll() throws InterruptedException {
+        for (int node : ALL) {
+            cluster.node(node).kill();
+        }
+    }
+
+    private void awaitReady(int node) {
+        await("ready").atMost(NodeProcess.TIMEOUT).until(() -> {
+            try {
+                return cluster.node(node).get("/readyz").status() == 200;
+            } catch (IOException notYet) {
+                return false;
+            }
+        });
+    }
+
+    private Path backup(int node) {
+        return processes.directory().resolve("backup-" + ThreeNodeCluster.id(node));
+    }
+
+    private static void copy(Path from, Path to) throws Exception {
+        Process copying = new ProcessBuilder("cp", "-a", from.toString(), to.toString())
+                .inheritIO()
+                .start();
+        assertThat(copying.waitFor()).isZero();
+    }
+
+    /** Backs up a node as documented: stop it, copy its directory with {@code cp -a}, and restart it. */
+    private void backUp(int node) throws Exception {
+        assertThat(cluster.node(node).terminate()).isZero();
+        copy(cluster.directory(node), backup(node));
+        start(node);
+        cluster.awaitFormed();
+        NodeProcess verify = processes.start("log verify " + backup(node));
+        assertThat(verify.awaitExit()).as("%s", verify).isZero();
+    }
+
+    /**
+     * Restores a node as documented: copy its latest backup into place and create an empty file named {@code restored}
+     * in it.
+     */
+    private void restore(int node) throws Exception {
+        copy(backup(node), cluster.directory(node));
+        Files.createFile(cluster.directory(node).resolve("restored"));
+    }
+
+    private void damage(int node) throws IOException {
+        Path segment = cluster.directory(node).resolve("log-000000000001.seg");
+        try (var file = new RandomAccessFile(segment.toFile(), "rw")) {
+            for (int at = 700; at < 732; at++) {
+                file.seek(at);
+                int original = file.read();
+                file.seek(at);
+                file.write(original ^ 255);
+            }
+        }
+    }
+
+    /** A node with a damaged log exits while there is no leader, and rejoins by itself once there is one. */
+    @Test
+    void recoversFromDamagedLog() throws Exception {
+        backUp(0);
+        cluster.node(2).kill();
+        send(0, 10);
+        cluster.node(0).kill();
+        damage(0);
+        start(0);
+        assertThat(cluster.node(0).awaitExit()).isEqualTo(1);
+        assertThat(String.join("\n", cluster.node(0).err()))
+                .contains("start the other members, and then this one again")
+                .contains("an older copy would lose")
+                .doesNotContain("from a backup");
+
+        start(2);
+        awaitReady(2);
+        start(0);
+
+        assertThat(cluster.awaitFormed().drain(0)).isEqualTo(sent);
+    }
+
+    /** Disaster recovery from one backup and one surviving node. */
+    @Test
+    void recoversFromLostMajority() throws Exception {
+        backUp(0);
+        backUp(1);
+        send(2, 10);
+        killAll();
+        for (int lost : List.of(0, 1)) {
+            Processes.delete(cluster.directory(lost));
+        }
+
+        restore(1);
+        start(1);
+        start(2);
+        awaitReady(1);
+        awaitReady(2);
+        start(0);
+
+        assertThat(cluster.awaitFormed().drain(0)).isEqualTo(sent);
+    }
+
+    /** Disaster recovery without a survivor: consumers remember message ids that the cluster no longer knows. */
+    @Test
+    void aConsumerThatRemembersIdsMissesNothingAfterARestore() throws Exception {
+        backUp(0);
+        backUp(1);
+        send(2, 10);
+        Set<String> done = new HashSet<>();
+        consume(2, done);
+        assertThat(done).hasSize(13);
+        killAll();
+        for (int lost : ALL) {
+            Processes.delete(cluster.directory(lost));
+        }
+
+        restore(0);
+        restore(1);
+        start(0);
+        start(1);
+        awaitReady(0);
+        awaitReady(1);
+        sent.clear();
+        send(0, 5);
+        start(2);
+        cluster.awaitFormed();
+        send(2, 5);
+
+        assertThat(consume(1, done))
+                .as("messages from before the backup are not processed again")
+                .isEqualTo(sent);
+        for (int node : List.of(0, 1)) {
+            assertThat(cluster.directory(node).resolve("restored")).doesNotExist();
+        }
+    }
+
+    /** Drains the queue and returns the messages that were not processed before. */
+    private List<String> consume(int node, Set<String> done) throws Exception {
+        List<String> fresh = new ArrayList<>();
+        Response response = cluster.node(node).post("/queues/default/receive?max=100", "");
+        while (response.status() == 200) {
+            for (JsonNode message : response.json().path("messages")) {
+                if (done.add(message.path("id").asText())) {
+                    fresh.add(message.path("payload").path("content").asText());
+                }
+            }
+            response = cluster.node(node).post("/queues/default/receive?max=100", "");
+        }
+        assertThat(response.status()).as(response.body()).isEqualTo(204);
+        return fresh;
+    }
+
+    /** Too many backups were restored and the survivor starts later. It must keep the data that only it has. */
+    @Test
+    void lateSurvivorKeepsItsData() throws Exception {
+        backUp(0);
+        backUp(1);
+        send(2, 10);
+        killAll();
+        for (int lost : List.of(0, 1)) {
+            Processes.delete(cluster.directory(lost));
+            restore(lost);
+            start(lost);
+        }
+        awaitReady(0);
+        start(2);
+        assertThat(cluster.node(2).awaitExit()).isEqualTo(1);
+        assertThat(String.join("\n", cluster.node(2).err()))
+                .contains("restore again from this directory")
+                .contains("Restore after a disaster");
+
+        killAll();
+        for (int lost : List.of(0, 1)) {
+            Processes.delete(cluster.directory(lost));
+        }
+        restore(0);
+        start(0);
+        start(2);
+        awaitReady(2);
+        start(1);
+
+        assertThat(cluster.awaitFormed().drain(1)).isEqualTo(sent);
+    }
+
+    /**
+     * A node that lost its directory bootstraps a second cluster because it was started with -leader while all other
+     * members were down.
+     */
+    @Test
+    void recoversFromAccidentalSecondCluster() throws Exception {
+        killAll();
+        Processes.delete(cluster.directory(0));
+        cluster.start(0, "-leader " + cluster.baseCommandLine(0)).awaitLine("node01 is leader of cluster .*");
+        awaitReady(0);
+        assertThat(cluster.send(0, "sent to the second").status()).isEqualTo(201);
+        start(1);
+        start(2);
+        awaitReady(1);
+        await("the warning is logged")
+                .atMost(NodeProcess.TIMEOUT)
+                .until(() -> String.join("\n", cluster.node(0).err()).contains("see \"A second cluster\""));
+
+        for (String held : cluster.drain(0)) {
+            assertThat(cluster.send(1, held).status()).isEqualTo(201);
+            sent.add(held);
+        }
+        assertThat(cluster.node(0).terminate()).isZero();
+        Processes.delete(cluster.directory(0));
+        cluster.start(0, cluster.baseCommandLine(0) + " -paddr=" + cluster.httpAddress(1));
+
+        assertThat(cluster.awaitFormed().drain(0)).isEqualTo(sent);
+    }
+
+    /** A member's command line was copied, so two nodes have the same id. */
+    @Test
+    void duplicateNodeIdIsRejected() throws Exception {
+        String line = "-id=%s -dir=./tmp/copy -raddr=localhost:" + processes.freePort() + " -haddr=localhost:"
+                + processes.freePort() + " -paddr=" + cluster.httpAddress(0);
+        NodeProcess copy = processes.start(line.formatted("node02"));
+        assertThat(copy.awaitExit()).isEqualTo(1);
+        assertThat(String.join("\n", copy.err()))
+                .contains("and runs there: give the node at", "another id and an empty directory");
+
+        Processes.delete(processes.directory().resolve("tmp/copy"));
+        processes.start(line.formatted("node04")).awaitLine("node04 is follower in cluster .*4 members.*");
+        assertThat(cluster.drain(1)).isEqualTo(sent);
+    }
+
+    /** {@code queue log verify} rejects the directory of a running node. */
+    @Test
+    void logVerifyRejectsRunningNode() throws Exception {
+        NodeProcess verify = processes.start("log verify " + cluster.directory(1));
+        assertThat(verify.awaitExit()).isEqualTo(1);
+        assertThat(verify.out())
+                .singleElement()
+                .asString()
+                .startsWith("IN USE: ")
+                .contains("stop that one first");
+        send(1, 1);
+        assertThat(cluster.drain(1)).isEqualTo(sent);
+    }
+}

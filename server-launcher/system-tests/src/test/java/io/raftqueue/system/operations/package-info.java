@@ -1,0 +1,2 @@
+/** What operators and platforms do: backups, recovery, membership changes and rollouts. */
+package io.raftqueue.system.operations;

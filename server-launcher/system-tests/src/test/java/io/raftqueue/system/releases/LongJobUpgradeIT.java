@@ -1,0 +1,161 @@
+package io.raftqueue.system.releases;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.CancelResult;
+import io.raftqueue.Delivery;
+import io.raftqueue.MessageOutcome;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.RaftQueueClient;
+import io.raftqueue.server.client.CommandRun;
+import io.raftqueue.system.harness.Launch;
+import io.raftqueue.system.harness.NodeProcess;
+import io.raftqueue.system.harness.Processes;
+import io.raftqueue.system.harness.ReleasedJars;
+import io.raftqueue.system.harness.ThreeNodeCluster;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** Long jobs beside a node of an earlier release, and with the client of the last release without them. */
+@Tag("slow")
+class LongJobUpgradeIT {
+    @RegisterExtension
+    final Processes processes = new Processes();
+
+    private ThreeNodeCluster cluster;
+
+    @Test
+    void eachFeatureIsRefusedByNameUntilTheUpgradeAndAReleasedClientIgnoresThem() throws Exception {
+        Path released = ReleasedJars.of("c93a9305");
+        cluster = new ThreeNodeCluster(processes, 2, Launch.plain());
+        cluster.start(0);
+        cluster.start(1, ReleasedJars.of("2b8e069f"));
+        cluster.awaitFormed();
+        assertPostponingIsRefused();
+
+        assertThat(cluster.node(1).terminate()).isZero();
+        cluster.start(1, released);
+        cluster.awaitFormed();
+        assertProgressAndCancellingAreRefused(0);
+        assertProgressAndCancellingAreRefused(1);
+
+        assertThat(cluster.node(1).terminate()).as("it could read every entry").isZero();
+        cluster.start(1);
+        cluster.awaitFormed();
+        assertClientIsUnaffected(released);
+    }
+
+    private RaftQueueClient connect(int node) {
+        return RaftQueueClient.builder()
+                .to(cluster.httpAddress(node))
+                .timeout(NodeProcess.TIMEOUT)
+                .open();
+    }
+
+    private void assertPostponingIsRefused() throws Exception {
+        try (RaftQueueClient client = connect(0)) {
+            RaftQueue<String> jobs = client.queue("early", String.class);
+            jobs.send("job");
+            Delivery<String> job = jobs.lease();
+            assertThatThrownBy(() -> job.release(Duration.ofHours(1))).hasMessageContaining("can postpone");
+            assertThat(post(job, "release?delay=1h", "")).contains("upgrade-required", "can postpone");
+            job.ack();
+        }
+    }
+
+    private String post(Delivery<?> job, String action, String body) throws Exception {
+        return cluster.node(0)
+                .post("/queues/early/deliveries/" + job.receipt() + "/" + action, body)
+                .body();
+    }
+
+    private void assertProgressAndCancellingAreRefused(int node) throws Exception {
+        try (RaftQueueClient client = connect(node)) {
+            RaftQueue<String> jobs = client.queue("early", String.class);
+            assertThatThrownBy(() -> jobs.cancel(1)).hasMessageContaining("can cancel by id");
+            long id = jobs.send("job");
+            Delivery<String> job = jobs.lease();
+            job.progress(1); // only logged, or a rollout would dead-letter its jobs
+            assertThat(post(job, "progress", "{\"progress\":1}")).contains("upgrade-required", "has progress");
+            assertThat(jobs.progress(id, Integer.class)).isNull();
+            CommandRun cancel = CommandRun.queue(
+                    Map.of("HOME", "/nonexistent"),
+                    "cancel",
+                    "early",
+                    "--id=" + id,
+                    "--server=" + cluster.httpAddress(node));
+            assertThat(cancel.code()).as(cancel.err()).isOne();
+            assertThat(cancel.err()).contains("0.6.0");
+            job.ack();
+        }
+    }
+
+    private void assertClientIsUnaffected(Path released) throws Exception {
+        await().atMost(NodeProcess.TIMEOUT)
+                .until(() -> cluster.node(0)
+                                .post("/queues/early/messages/1/cancel", "")
+                                .status()
+                        == 200);
+        try (RaftQueueClient client = connect(0)) {
+            RaftQueue<String> jobs = client.queue("jobs", String.class);
+            jobs.changeSettings(Map.of("keepOutcomes", "1h", "lease", "1h"));
+            jobs.sendAll(List.of("acked", "nacked"));
+            for (Delivery<String> job : jobs.lease(2, NodeProcess.TIMEOUT)) {
+                job.progress("half");
+                job.nack(Duration.ZERO, "no disk");
+            }
+            NodeProcess consumer =
+                    processes.start(cluster.httpAddress(1), Launch.plain().running(Consumer.class, released));
+            consumer.awaitLine("leased");
+
+            assertThat(List.of(jobs.cancel(1), jobs.cancel(2))).containsOnly(CancelResult.MARKED);
+            jobs.send("continue");
+
+            assertThat(consumer.awaitExit()).as(consumer::toString).isZero();
+            assertThat(consumer.out())
+                    .containsExactly(
+                            "library " + released.toRealPath(),
+                            "leased",
+                            "acked LEASED null no disk",
+                            "nacked LEASED null no disk",
+                            "DONE CANCELLED");
+        }
+    }
+
+    /** Runs with the released jar first on its class path, so it must use only the API of that release. */
+    static final class Consumer {
+        private Consumer() {}
+
+        public static void main(String[] args) throws Exception {
+            var library = RaftQueue.class.getProtectionDomain().getCodeSource().getLocation();
+            System.out.println("library " + Path.of(library.toURI()).toRealPath());
+            try (RaftQueueClient client = RaftQueueClient.builder()
+                    .to(args[0])
+                    .timeout(Duration.ofMinutes(1))
+                    .open()) {
+                RaftQueue<String> jobs = client.queue("jobs", String.class);
+                List<Delivery<String>> leased =
+                        jobs.lease(2, Duration.ofMinutes(1)).all();
+                System.out.println("leased");
+                jobs.take();
+                for (Delivery<String> job : leased) {
+                    job.extend(Duration.ofHours(2));
+                    MessageOutcome outcome = jobs.outcome(job.id());
+                    System.out.println(job.payload() + " " + outcome.state().name() + " " + outcome.error() + " "
+                            + jobs.find(job.id()).error());
+                }
+                leased.get(0).ack();
+                leased.get(1).nack();
+                System.out.println(jobs.outcome(1).state().name() + " "
+                        + jobs.outcome(2).state().name());
+            }
+        }
+    }
+}

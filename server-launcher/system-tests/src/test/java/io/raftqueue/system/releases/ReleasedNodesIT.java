@@ -1,0 +1,329 @@
+package io.raftqueue.system.releases;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.raftqueue.NoLeaderException;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.RaftQueueClient;
+import io.raftqueue.SendOptions;
+import io.raftqueue.internal.base.text.ReservedHeaders;
+import io.raftqueue.released.Releases;
+import io.raftqueue.released.ReleasesSince;
+import io.raftqueue.server.client.CommandRun;
+import io.raftqueue.system.harness.Launch;
+import io.raftqueue.system.harness.NodeProcess;
+import io.raftqueue.system.harness.Processes;
+import io.raftqueue.system.harness.ReleasedJars;
+import io.raftqueue.system.harness.ThreeNodeCluster;
+import io.raftqueue.system.releases.ReleasedClientsIT.Level10Program;
+import io.raftqueue.system.releases.ReleasedClientsIT.Level11Program;
+import io.raftqueue.system.releases.ReleasedClientsIT.Level7Program;
+import io.raftqueue.system.releases.ReleasedClientsIT.Level8Program;
+import io.raftqueue.system.releases.ReleasedClientsIT.Level9Program;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+
+/**
+ * The commands and nodes of this build work with a node of each release. The cases for one intermediate release
+ * are tagged "slow", because the gate builds only the oldest and the newest jar.
+ */
+@Tag("compatibility")
+class ReleasedNodesIT {
+    @RegisterExtension
+    final Processes processes = new Processes();
+
+    private String http = "";
+
+    private NodeProcess start(String release) {
+        http = "localhost:" + processes.freePort();
+        return processes
+                .start(
+                        "-leader -id=node01 -raddr=localhost:%d -haddr=%s".formatted(processes.freePort(), http),
+                        Launch.plain().running(ReleasedJars.of(release)))
+                .awaitLine("node01 is leader of .*");
+    }
+
+    private CommandRun run(String... arguments) {
+        return CommandRun.queue(Map.of("RAFTQUEUE_SERVER", http, "HOME", "/nonexistent"), arguments);
+    }
+
+    private List<String> succeeds(String... arguments) {
+        CommandRun result = run(arguments);
+        assertThat(result.code()).as(result::toString).isZero();
+        return result.lines();
+    }
+
+    /** That release has neither leases nor messages with options. */
+    @Test
+    void purgeWorksAgainstFirstRelease() throws Exception {
+        start("363b94c").post("/queues/orders/messages", "1");
+
+        assertThat(succeeds("purge", "orders", "--yes")).containsExactly("{\"purged\":1}");
+    }
+
+    @ParameterizedTest
+    @ReleasesSince(value = "97e8cd0", live = true)
+    void commandsMoveMessages(String release) throws Exception {
+        start(release);
+        assertThat(succeeds("send", "orders", "1", "--key=A-1", "--group=c1", "--header=from=shop", "--ttl=1h"))
+                .containsExactly("{\"id\":\"1\"}");
+        Path lines = Files.write(
+                processes.directory().resolve("lines"),
+                IntStream.rangeClosed(2, 41).mapToObj(Integer::toString).toList());
+        NodeProcess importing = processes.start(
+                "import --to=orders --server=" + http, Launch.plain().withInput(lines));
+        assertThat(importing.awaitExit()).as(importing::toString).isZero();
+
+        assertThat(succeeds("move", "orders", "parcels", "--max=3")).containsExactly("{\"moved\":3}");
+        succeeds("work", "parcels", "--until-empty", "--parallel=2", "--", "sh", "-c", "exit 100");
+        assertThat(succeeds("dead", "parcels")).hasSize(3);
+        assertThat(succeeds("requeue", "parcels")).containsExactly("{\"requeued\":3}");
+        assertThat(succeeds("receive", "parcels", "--wait=1m"))
+                .singleElement()
+                .asString()
+                .endsWith("\"group\":\"c1\",\"headers\":{\"from\":\"shop\"},\"payload\":1,\"deliveryCount\":1}");
+        assertThat(succeeds("receive", "parcels", "--body", "--max=9")).containsExactly("2", "3");
+        assertThat(succeeds("purge", "orders", "--yes")).containsExactly("{\"purged\":38}");
+        assertThat(run("receive", "orders")).isEqualTo(new CommandRun(3, "", ""));
+        assertThat(run("receive", "none", "--wait=10m").err()).startsWith("there is no queue none");
+    }
+
+    /** The server would reject the whole request, with the commands of other callers in it, on every retry. */
+    @Test
+    @Tag("slow")
+    void clientDoesNotSendRepairsToAReleaseWithoutThem() throws Exception {
+        start("2d4fa509");
+        try (RaftQueueClient client =
+                RaftQueueClient.builder().to("http://" + http).open()) {
+            RaftQueue<String> orders = client.queue("orders", String.class);
+            long id = orders.send("a");
+            orders.lease().reject("broken");
+
+            assertThatThrownBy(() -> orders.release(id))
+                    .isInstanceOf(NoLeaderException.class)
+                    .hasMessageContaining("upgrade")
+                    .hasMessageNotContaining("malformed");
+            assertThatThrownBy(() -> orders.deadLetters().requeue(id, "b"))
+                    .isInstanceOf(NoLeaderException.class)
+                    .hasMessageContaining("upgrade")
+                    .hasMessageNotContaining("malformed");
+            assertThat(orders.deadLetters().requeue(id)).isTrue();
+        }
+    }
+
+    /** The client does not know the server's release yet, and the refusal must not wait for the deadline. */
+    @Test
+    @Tag("slow")
+    void priorityInTheFirstCallIsRefusedWithoutBlockingOthers() throws Exception {
+        start("2d4fa509");
+        try (RaftQueueClient client =
+                RaftQueueClient.builder().to("http://" + http).open()) {
+            RaftQueue<String> orders = client.queue("orders", String.class);
+            var urgent = orders.withTimeout(Duration.ofHours(1))
+                    .sendAsync("a", SendOptions.none().priority(9));
+
+            assertThat(orders.send("b")).isEqualTo(1);
+            assertThatThrownBy(urgent::get)
+                    .hasCauseInstanceOf(NoLeaderException.class)
+                    .hasMessageContaining("upgrade");
+        }
+    }
+
+    @Test
+    void repairMayBeTheFirstCallOfAClient() throws Exception {
+        http = "localhost:" + processes.freePort();
+        processes
+                .start("-leader -id=node01 -raddr=localhost:%d -haddr=%s".formatted(processes.freePort(), http))
+                .awaitLine("node01 is leader of .*")
+                .post("/queues/orders/messages?delay=1h", "1");
+        try (RaftQueueClient client =
+                RaftQueueClient.builder().to("http://" + http).open()) {
+            assertThat(client.queue("orders", String.class).release(1)).isTrue();
+        }
+    }
+
+    /** Level 7 must stay off while a node of the third release is a member, or that node would stop or diverge. */
+    @Test
+    @Tag("slow")
+    void level7StartsWhenTheLastNodeIsUpgraded() throws Exception {
+        var cluster = new ThreeNodeCluster(processes);
+        NodeProcess current = cluster.start(0);
+        cluster.start(1);
+        cluster.start(2, ReleasedJars.of("2d4fa509"));
+        cluster.awaitFormed();
+        current.post("/queues/orders/messages:batch", "[1,2]");
+        String receipt = current.post("/queues/orders/lease?consumer=early", "")
+                .json()
+                .at("/messages/0/receipt")
+                .asText();
+        assertThat(current.post("/queues/orders/deliveries/" + receipt + "/reject", "")
+                        .status())
+                .isEqualTo(204);
+        assertThat(current.post("/queues/orders/lease?consumer=early&lease=1h", "")
+                        .status())
+                .isEqualTo(200);
+
+        assertThat(current.post("/queues/orders/messages/2/release", "").body())
+                .contains("\"status\":503", "upgrade the others");
+        assertThat(current.get("/queues/orders/consumers").body()).doesNotContain("early");
+        awaitEqualHashes(cluster);
+
+        assertThat(cluster.node(2).terminate()).isZero();
+        NodeProcess upgraded = cluster.start(2);
+        cluster.awaitFormed();
+        await().atMost(NodeProcess.TIMEOUT)
+                .until(() ->
+                        current.post("/queues/orders/messages/2/release", "").status() == 204);
+        assertThat(current.post("/queues/orders/dead/1/requeue", "3").status()).isEqualTo(200);
+        assertThat(current.post("/queues/orders/lease?consumer=late&lease=1h", "")
+                        .body())
+                .contains("\"payload\":3");
+        assertThat(upgraded.get("/queues/orders/consumers").body()).contains("\"name\":\"late\",\"member\":\"node01\"");
+        awaitEqualHashes(cluster);
+    }
+
+    /**
+     * The old node joins a cluster that has formed without it and has written no command yet. It serves this build's
+     * client, and applies the same commands of level 7 as the new nodes.
+     */
+    @Test
+    @Tag("slow")
+    void nodeOfTheFourthReleaseAgreesOnLevel7() throws Exception {
+        var cluster = new ThreeNodeCluster(processes);
+        cluster.start(0);
+        cluster.start(1);
+        awaitVoters(cluster.node(0), 2);
+        cluster.start(2, ReleasedJars.of("740f17c7"));
+        cluster.awaitFormed();
+
+        assertPrints(Level7Program.class, cluster.httpAddress(2), Level7Program.EXPECTED);
+        // Only level 8 ignores this header when it compares a retry. An import can bring it into an older cluster.
+        http = cluster.httpAddress(0);
+        succeeds("send", "traced", "1", "--key=A-1", "--header=" + ReservedHeaders.REQUEST_TRACE + "=Root=1");
+        awaitEqualHashes(cluster);
+    }
+
+    /** The old node joins a cluster with data, serves this build's client, and applies the same commands of its level. */
+    @ParameterizedTest
+    @ReleasesSince(value = "2b8e069f", live = true)
+    void releasedNodeJoinsAndAgreesOnItsLevel(String release) throws Exception {
+        var cluster = new ThreeNodeCluster(processes);
+        cluster.start(0);
+        cluster.start(1, ReleasedJars.of(release)); // without an old member, the first send writes the newest level
+        awaitVoters(cluster.node(0), 2);
+        assertThat(cluster.send(0, "in the snapshot").status()).isLessThan(300);
+        assertThat(cluster.node(0).post("/snapshot", "").status()).isLessThan(300);
+        assertThat(cluster.send(0, "in the log").status()).isLessThan(300);
+
+        cluster.start(2, ReleasedJars.of(release));
+        cluster.awaitFormed();
+
+        assertThat(cluster.drain(2)).containsExactly("in the snapshot", "in the log");
+        assertPrints(Level7Program.class, cluster.httpAddress(2), Level7Program.EXPECTED);
+        assertPrints(Level8Program.class, cluster.httpAddress(2), Level8Program.EXPECTED);
+        if (Releases.since("c93a9305").contains(release)) {
+            assertPrints(Level9Program.class, cluster.httpAddress(2), Level9Program.EXPECTED);
+        }
+        if (Releases.since("2b81866c").contains(release)) {
+            assertPrints(Level10Program.class, cluster.httpAddress(2), Level10Program.EXPECTED);
+        }
+        if (Releases.since("dbcc26be").contains(release)) {
+            assertPrints(Level11Program.class, cluster.httpAddress(2), Level11Program.EXPECTED);
+        }
+        awaitEqualHashes(cluster);
+    }
+
+    /** An operator upgrades a node, which has lost its disk, before the others. Its command line stays the same. */
+    @ParameterizedTest
+    @ReleasesSince(value = "740f17c7", live = true)
+    void wipedNodeOfThisBuildRejoinsAClusterOfARelease(String release) throws Exception {
+        assertWipedNodeRejoins(release, Map.of());
+    }
+
+    @ParameterizedTest
+    @ReleasesSince(value = "2b8e069f", live = true)
+    void wipedNodeRejoinsOnTheShippedJGroupsStack(String release) throws Exception {
+        assertWipedNodeRejoins(release, Map.of("RAFTQUEUE_ENGINE", "jgroups-raft"));
+    }
+
+    @ParameterizedTest
+    @ReleasesSince(value = "2d4fa509", live = true)
+    void listenersOfThisBuildWaitOnARelease(String release) throws Exception {
+        start(release);
+        BlockingQueue<String> handled = new LinkedBlockingQueue<>();
+        List<String> queues = IntStream.range(0, 12).mapToObj(i -> "q" + i).toList();
+        try (RaftQueueClient service =
+                        RaftQueueClient.builder().to("http://" + http).open();
+                RaftQueueClient producer =
+                        RaftQueueClient.builder().to("http://" + http).open()) {
+            for (String queue : queues) {
+                service.queue(queue, String.class).subscribe(1, delivery -> handled.add(delivery.payload()));
+            }
+            for (String queue : queues) {
+                producer.queue(queue, String.class).send(queue);
+                assertThat(handled.take()).isEqualTo(queue);
+            }
+        }
+    }
+
+    private void assertWipedNodeRejoins(String release, Map<String, String> environment) throws Exception {
+        var cluster = new ThreeNodeCluster(processes);
+        for (int node = 0; node < 3; node++) {
+            cluster.environment(node, environment);
+            cluster.start(node, ReleasedJars.of(release));
+        }
+        cluster.awaitFormed();
+        assertThat(cluster.send(0, "before").status()).isLessThan(300);
+        assertThat(cluster.node(2).terminate()).isZero();
+        Files.move(cluster.directory(2), processes.directory().resolve("lost"));
+
+        cluster.start(2);
+        cluster.awaitFormed();
+
+        assertThat(cluster.send(2, "after").status()).isLessThan(300);
+        awaitEqualHashes(cluster);
+        // It counts toward the majority only once it has caught up.
+        assertThat(cluster.node(1).terminate()).isZero();
+        cluster.awaitFormed();
+        assertThat(cluster.drain(2)).containsExactly("before", "after");
+    }
+
+    private void assertPrints(Class<?> program, String server, List<String> expected) throws InterruptedException {
+        NodeProcess client = processes.start(server, Launch.plain().running(program));
+        assertThat(client.awaitExit()).as(client::toString).isZero();
+        assertThat(client.out().stream().skip(1)).containsExactlyElementsOf(expected);
+    }
+
+    private static void awaitVoters(NodeProcess node, int voters) {
+        await().atMost(NodeProcess.TIMEOUT).until(() -> ThreeNodeCluster.voters(node) == voters);
+    }
+
+    private static void awaitEqualHashes(ThreeNodeCluster cluster) {
+        await().atMost(NodeProcess.TIMEOUT).until(() -> {
+            Set<String> states = new HashSet<>();
+            for (int node = 0; node < 3; node++) {
+                JsonNode stats = cluster.node(node).get("/stats").json();
+                states.add(stats.path("last_log_index").asText() + " "
+                        + stats.path("state_hash").asText());
+                states.add(stats.path("state_hash_index").asText() + " "
+                        + stats.path("state_hash").asText());
+            }
+            return states.size() == 1;
+        });
+    }
+}

@@ -1,0 +1,281 @@
+package io.raftqueue.system.traffic;
+
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.simulation.FifoChecker;
+import io.raftqueue.system.harness.HttpConnection;
+import io.raftqueue.system.harness.HttpConnection.NotConnectedException;
+import io.raftqueue.system.harness.HttpConnection.Response;
+import io.raftqueue.system.harness.NodeProcess;
+import io.raftqueue.system.harness.ThreeNodeCluster;
+import java.io.Closeable;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicIntegerArray;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Two producers and six mostly long-polling consumers on each of three nodes. They verify the graceful shutdown
+ * guarantee that every call gets an accurate response. The checker therefore makes no allowances: a rejected or
+ * interrupted call was not applied, and no outcome is unknown.
+ */
+public final class LongPollClients implements Closeable {
+    /** More than needed, so that the queue is mostly empty and many consumers wait for each message. */
+    private static final int TAKERS = 6;
+
+    private static final int SENDERS = 2;
+    private static final long SEND_PERIOD_MILLIS = 10;
+    private static final long PAUSE_MILLIS = 50;
+    private static final int TIMEOUT_MILLIS = 30_000;
+    private static final List<String> TAKES = List.of(
+            "GET /recieve?wait=3s",
+            "GET /receive?wait=3s",
+            "GET /recieve?wait=100ms",
+            "GET /recieve",
+            "POST /queues/default/receive?wait=3s",
+            "POST /queues/default/receive?wait=3s&max=3",
+            "POST /queues/default/receive?wait=100ms",
+            "POST /queues/default/receive?max=3");
+    private static final Pattern NUMBER = Pattern.compile("\"content\":\"([0-9]+)\"");
+
+    /** A client call and its start time. */
+    public record Call(int node, String request, long called) {}
+
+    /** A call whose connection closed before the response. */
+    public record InterruptedCall(Call call, long ended, IOException cause) {
+        /** Describes the call with times relative to {@code moment}. */
+        public String relativeTo(long moment) {
+            return "%s, started at %d ms and ended at %d ms: %s"
+                    .formatted(call, (call.called() - moment) / 1_000_000, (ended - moment) / 1_000_000, cause);
+        }
+    }
+
+    private final ThreeNodeCluster cluster;
+    private final long seed;
+    private final FifoChecker history = new FifoChecker();
+    private final AtomicLong numbers = new AtomicLong();
+    private final Set<Call> takesInFlight = ConcurrentHashMap.newKeySet();
+    private final ConcurrentLinkedQueue<InterruptedCall> interrupted = new ConcurrentLinkedQueue<>();
+    private final ConcurrentLinkedQueue<String> errors = new ConcurrentLinkedQueue<>();
+    private final AtomicIntegerArray stops = new AtomicIntegerArray(3);
+    private final AtomicIntegerArray served = new AtomicIntegerArray(3);
+    private final CountDownLatch stopSending = new CountDownLatch(1);
+    private final CountDownLatch stopTaking = new CountDownLatch(1);
+    private final List<Thread> senders = new ArrayList<>();
+    private final List<Thread> takers = new ArrayList<>();
+    private volatile boolean quiet;
+
+    private LongPollClients(ThreeNodeCluster cluster, long seed) {
+        this.cluster = cluster;
+        this.seed = seed;
+    }
+
+    public static LongPollClients start(ThreeNodeCluster cluster, long seed) {
+        var clients = new LongPollClients(cluster, seed);
+        for (int node = 0; node < 3; node++) {
+            for (int i = 0; i < SENDERS; i++) {
+                clients.senders.add(clients.new Client(node, i, clients.stopSending).start(Client::send));
+            }
+            for (int i = 0; i < TAKERS; i++) {
+                clients.takers.add(clients.new Client(node, SENDERS + i, clients.stopTaking).start(Client::take));
+            }
+        }
+        return clients;
+    }
+
+    private interface Step {
+        void run(Client client) throws IOException, InterruptedException;
+    }
+
+    /** One connection to one node, used for sequential calls. */
+    private final class Client {
+        private final int node;
+        private final Random random;
+        private final CountDownLatch stop;
+        private final HttpConnection connection;
+        private int stopsSeen;
+
+        Client(int node, int number, CountDownLatch stop) {
+            this.node = node;
+            this.random = new Random(seed + 100L * node + number);
+            this.stop = stop;
+            this.connection = new HttpConnection(cluster.httpAddress(node));
+        }
+
+        Thread start(Step step) {
+            var thread = new Thread(() -> repeat(step), "client of " + ThreeNodeCluster.id(node));
+            thread.start();
+            return thread;
+        }
+
+        private void repeat(Step step) {
+            try (connection) {
+                while (stop.getCount() > 0) {
+                    step.run(this);
+                }
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            } catch (IOException | RuntimeException e) {
+                errors.add("a client of " + ThreeNodeCluster.id(node) + " failed: " + e);
+            }
+        }
+
+        private void pause(long millis) throws InterruptedException {
+            stop.await(millis, TimeUnit.MILLISECONDS);
+        }
+
+        void send() throws InterruptedException {
+            pause(SEND_PERIOD_MILLIS);
+            if (quiet) {
+                return;
+            }
+            long number = numbers.incrementAndGet();
+            var call = new Call(node, "POST /send", System.nanoTime());
+            Response response = execute(call, ThreeNodeCluster.comment(Long.toString(number)));
+            if (response == null) {
+                pause(PAUSE_MILLIS);
+            } else if (response.status() == 201) {
+                served.incrementAndGet(node);
+                synchronized (history) {
+                    history.sent(number, call.called(), System.nanoTime());
+                }
+            } else {
+                onRejected(call, response);
+            }
+        }
+
+        void take() throws InterruptedException {
+            var call = new Call(node, TAKES.get(random.nextInt(TAKES.size())), System.nanoTime());
+            takesInFlight.add(call);
+            Response response = execute(call, "");
+            takesInFlight.remove(call);
+            if (response == null) {
+                pause(PAUSE_MILLIS);
+            } else if (response.status() == 200 || response.status() == 204) {
+                served.incrementAndGet(node);
+                recordTaken(call, response);
+            } else {
+                onRejected(call, response);
+            }
+        }
+
+        /** Makes the call and returns the response, or null if the node is down or went down during the call. */
+        private Response execute(Call call, String body) {
+            String[] request = call.request().split(" ");
+            try {
+                if (stopsSeen != stops.get(node)) {
+                    stopsSeen = stops.get(node);
+                    connection.close(); // the node has stopped, so the connection is stale
+                }
+                return connection.exchange(request[0], request[1], body, TIMEOUT_MILLIS);
+            } catch (NotConnectedException e) {
+                return null;
+            } catch (IOException e) {
+                interrupted.add(new InterruptedCall(call, System.nanoTime(), e));
+                return null;
+            }
+        }
+
+        private void onRejected(Call call, Response response) throws InterruptedException {
+            if (response.status() != 503 || !response.body().contains("\"urn:raftqueue:not-applied:")) {
+                errors.add(call + " returned " + response);
+            }
+            pause(PAUSE_MILLIS);
+        }
+    }
+
+    private void recordTaken(Call call, Response response) {
+        long returned = System.nanoTime();
+        Matcher number = NUMBER.matcher(response.body());
+        synchronized (history) {
+            if (!number.find()) {
+                history.foundEmpty(call.called(), returned);
+                return;
+            }
+            do {
+                history.taken(Long.parseLong(number.group(1)), call.called(), returned);
+            } while (number.find());
+        }
+    }
+
+    /** Pauses or resumes all producers. */
+    public void setQuiet(boolean quiet) {
+        this.quiet = quiet;
+    }
+
+    /** Records that the node has stopped, so that its clients discard their connections. */
+    public void onNodeStopped(int node) {
+        stops.incrementAndGet(node);
+    }
+
+    /** Waits until this node has served this many more sends and takes. */
+    public void awaitServed(int node, int calls, String scenario) {
+        int before = served.get(node);
+        await(calls + " calls served, " + scenario)
+                .atMost(NodeProcess.TIMEOUT)
+                .pollInterval(Duration.ofMillis(1))
+                .until(() -> served.get(node) >= before + calls);
+    }
+
+    /** Returns the number of takes of at least this age in flight at this node. */
+    public long takesInFlight(int node, long ageNanos) {
+        long latest = System.nanoTime() - ageNanos;
+        return takesInFlight.stream()
+                .filter(call -> call.node() == node && call.called() <= latest)
+                .count();
+    }
+
+    /** Returns the calls that were interrupted since the previous invocation. */
+    public List<InterruptedCall> drainInterrupted() {
+        var calls = new ArrayList<InterruptedCall>();
+        for (InterruptedCall call = interrupted.poll(); call != null; call = interrupted.poll()) {
+            calls.add(call);
+        }
+        return calls;
+    }
+
+    /** Stops the clients, drains the queue and returns the violations found. */
+    public List<String> drainAndCheck(int node) throws IOException, InterruptedException {
+        stopSending.countDown();
+        join(senders);
+        stopTaking.countDown();
+        join(takers);
+        try (var connection = new HttpConnection(cluster.httpAddress(node))) {
+            Response response;
+            do {
+                var call = new Call(node, "POST /queues/default/receive?max=100", System.nanoTime());
+                response = connection.exchange("POST", "/queues/default/receive?max=100", "", TIMEOUT_MILLIS);
+                recordTaken(call, response);
+            } while (response.status() == 200);
+            if (response.status() != 204) {
+                errors.add("while draining: " + response);
+            }
+        }
+        var violations = new ArrayList<>(errors);
+        violations.addAll(history.violations());
+        return violations;
+    }
+
+    private static void join(List<Thread> threads) throws InterruptedException {
+        for (Thread thread : threads) {
+            thread.join();
+        }
+    }
+
+    /** Stops the clients without waiting for them, because their nodes are gone. */
+    @Override
+    public void close() {
+        stopSending.countDown();
+        stopTaking.countDown();
+    }
+}

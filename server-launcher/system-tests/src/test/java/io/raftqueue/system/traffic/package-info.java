@@ -1,0 +1,2 @@
+/** Clients that run during a fault, and whose history is checked afterwards. */
+package io.raftqueue.system.traffic;
