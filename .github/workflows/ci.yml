@@ -1,4 +1,4 @@
-# The gate, which every change has to pass. The release workflow calls it too, and the nightly one runs other parts with it.
+# The gate, with a job for each part. The release workflow calls it too, and the nightly one runs all parts with it.
 name: CI
 on:
   push:
@@ -6,10 +6,10 @@ on:
   pull_request:
   workflow_call:
     inputs:
-      part:
-        description: A part of .ci/run; the gate if empty.
+      tier:
+        description: The parts of .ci/run, either gate or all.
         type: string
-        default: ""
+        default: gate
       seed:
         description: The first seed of the parts outside the gate; a fresh one if empty.
         type: string
@@ -19,11 +19,30 @@ permissions:
   contents: read
 
 concurrency:
-  group: ci-${{ github.workflow }}-${{ github.ref }}-${{ inputs.part }}
+  group: ci-${{ github.workflow }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
+  list:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    outputs:
+      parts: ${{ steps.list.outputs.parts }}
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - id: list
+        env:
+          TIER: ${{ inputs.tier || 'gate' }}
+        run: echo "parts=$(.ci/run list "$TIER" | jq --raw-input --null-input --compact-output '[inputs]')" >> "$GITHUB_OUTPUT"
+
   ci:
+    needs: list
+    strategy:
+      fail-fast: false
+      matrix:
+        part: ${{ fromJSON(needs.list.outputs.parts) }}
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     container:
@@ -33,7 +52,7 @@ jobs:
       volumes:
         - /dev:/dev
     env:
-      PART: ${{ inputs.part || 'gate' }}
+      PART: ${{ matrix.part }}
       SEED: ${{ inputs.seed }}
     steps:
       # .ci/run installs everything else, with apt, micromamba and npm.
@@ -71,7 +90,7 @@ jobs:
 
   # The README's two commands. Tests that need Linux are skipped.
   other-systems:
-    if: ${{ !inputs.part }}
+    if: ${{ inputs.tier != 'all' }}
     strategy:
       fail-fast: false
       matrix:

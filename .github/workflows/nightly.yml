@@ -13,25 +13,8 @@ permissions:
   contents: read
 
 jobs:
-  list:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 5
-    outputs:
-      parts: ${{ steps.list.outputs.parts }}
-    steps:
-      - uses: actions/checkout@v6
-        with:
-          persist-credentials: false
-      - id: list
-        run: echo "parts=$(.ci/run list | jq --raw-input --null-input --compact-output '[inputs]')" >> "$GITHUB_OUTPUT"
-
-  part:
-    needs: list
-    strategy:
-      fail-fast: false
-      matrix:
-        part: ${{ fromJSON(needs.list.outputs.parts) }}
+  all:
     uses: ./.github/workflows/ci.yml
     with:
-      part: ${{ matrix.part }}
+      tier: all
       seed: ${{ inputs.seed || '' }}
