@@ -8,13 +8,14 @@ import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether a send to one queue needs an early lease of its own, how much memory that lease must reserve, and which kind of
- * {@link Waiters} gets it. The kinds take turns. Thread-safe.
+ * The state of one queue's early leases, which are submitted right behind a send so that both share a commit. It tracks whether
+ * the last lease can cover a further send, how much memory the next must reserve, and which kind of {@link Waiters} is next in
+ * the round robin. Thread-safe.
  */
 final class EarlyLeaseTurns {
     private record PendingSend(Future<?> result, long bytes) {}
 
-    /** Finds the largest send in flight, which is the first: a send is dropped when a later one is at least as large. */
+    /** A sliding maximum of the sends in flight: their sizes decrease, so the first is the largest. */
     @GuardedBy("this")
     private final ArrayDeque<PendingSend> largestSends = new ArrayDeque<>(2);
 
@@ -26,7 +27,7 @@ final class EarlyLeaseTurns {
     @GuardedBy("this")
     private @Nullable OpenCall<?> lastLease;
 
-    /** The limits of {@link #lastLease}, minus the sends that it already serves. */
+    /** How many more messages and bytes {@link #lastLease} can deliver. */
     @GuardedBy("this")
     private long spareMessages;
 

@@ -5,13 +5,12 @@ import io.raftqueue.internal.base.heap.ShareFactor;
 import java.util.List;
 
 /**
- * The table of how much a user, which is a queue or a tenant, may add to the heap or the disk.
+ * Limits how much a user, which is a queue or a tenant, may add to the heap or the disk, so that the largest is refused first.
  *
- * <p>A user may grow while it holds at most <i>factor</i> times the free space that it may use. So the largest user stops
- * first, and leaves 1/(factor + 1) of what it found. That alone would let thousands of equal users leave nothing, so two
- * parts of the free space are withheld: the <i>margin</i>, which is 1/64 of the capacity, and what the resource has
- * {@linkplain Pool#earmarked earmarked} for growth that is not admitted. The tiers open these parts to ever smaller users. A user gets the most that any
- * tier gives it, so users are refused from the top row to the bottom row:
+ * <p>The basic rule: a user may grow until it holds <i>factor</i> times the remaining free space. Thousands of users could still
+ * fill the resource together, so two parts of it are reserved for small users: the <i>margin</i>, which is 1/64 of the capacity,
+ * and the space {@linkplain Pool#earmarked earmarked} for allocations that cannot be refused. Each tier below says who may use
+ * which part. A user's limit is the largest that any tier allows:
  *
  * <pre>
  * Tier             Who                 May use                                    Heap  Disk  Tenants
@@ -62,10 +61,10 @@ enum ShareRule {
 
     private static final int SMALL_DIVISOR = 4;
 
-    /** On a disk of only a few segments, large queues stop less than a whole one before small ones. */
+    /** Caps {@link Pool#step}, so that a small disk does not withhold a whole segment from large queues. */
     private static final int MAX_STEP_DIVISOR = 16;
 
-    /** The unit of overdrafts is this part of what all queues occupy, and so at most a quarter of the margin. */
+    /** Overdrafts count in 1/256 of the space that all queues occupy. That unit is at most a quarter of the margin. */
     private static final int OVERDRAFT_DIVISOR = 256;
 
     private static final int OVERDRAFT_OF_SMALL_QUEUE = 2;
@@ -80,17 +79,17 @@ enum ShareRule {
 
     /** The rows of the table. */
     private enum Tier {
-        /** Gives a lone queue more than the factor would. */
+        /** Lets one queue use the whole limit for sends, although the factor would stop it earlier. */
         BELOW_LIMIT,
         SHARE,
         /** Only half, so that a few large batches to empty queues cannot take the whole margin. */
         HALF_OF_MARGIN,
         /** A request may add 1/16,384 of the capacity, or 8 KiB if that is more, for each queue that it grows. */
         MARGIN_IN_STEPS,
-        /** Without steps, because a sender cannot split one large message. */
+        /** Has no limit for each request, because a sender cannot split one large message. */
         WHOLE_MARGIN,
         EARMARKED,
-        /** The records that make retries safe grow without admission, and must not take all room from small queues. */
+        /** Deduplication records cannot be refused. If they fill the heap, this tier still leaves room for small queues. */
         BESIDE_RECORDS
     }
 
@@ -181,8 +180,8 @@ enum ShareRule {
     }
 
     /**
-     * Returns how many bytes of the margin a command may take although its queues are not tiny. Large users stop just short of
-     * the margin, and growth without admission, such as that of the log's index, takes the rest. Small users must outlast that.
+     * Returns how many bytes of the margin a small queue or tenant may use. After large users are refused, the log's index and
+     * similar structures keep growing into the margin. Without an overdraft, that would stop the small users too.
      *
      * @param occupied what all queues occupy together
      */
