@@ -1,12 +1,11 @@
 package io.raftqueue;
 
-import org.junit.jupiter.params.provider.CsvSource;
-import static com.tngtech.archunit.lang.conditions.ArchConditions.be;
-import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.simpleNameEndingWith;
+import static com.tngtech.archunit.lang.conditions.ArchConditions.be;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
@@ -38,8 +37,7 @@ import org.jgroups.JChannel;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.Arguments;
-import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * The library's architecture: allowed dependencies between packages, and what the deterministic packages must not use.
@@ -108,32 +106,47 @@ class ArchitectureTest {
 
     /** Matches the classes in these packages of {@code internal}, and in their subpackages. */
     private static DescribedPredicate<JavaClass> internal(String names) {
-        return resideInAnyPackage(Stream.of(names.strip().split("\\s+")).map(name -> INTERNAL + name + "..").toArray(String[]::new));
+        return resideInAnyPackage(Stream.of(names.strip().split("\\s+"))
+                .map(name -> INTERNAL + name + "..")
+                .toArray(String[]::new));
     }
 
     private static void assertUsesOnly(DescribedPredicate<JavaClass> origin, DescribedPredicate<JavaClass> allowed) {
-        classes().that(origin).should().onlyDependOnClassesThat(allowed.or(origin)
-                .or(resideInAnyPackage("java..", "org.jspecify..", "com.google.errorprone.annotations.."))).check(CLASSES);
+        classes()
+                .that(origin)
+                .should()
+                .onlyDependOnClassesThat(allowed.or(origin)
+                        .or(resideInAnyPackage("java..", "org.jspecify..", "com.google.errorprone.annotations..")))
+                .check(CLASSES);
     }
 
     @ParameterizedTest(name = "{0}")
     @CsvSource(delimiter = '|', textBlock = FOLDERS)
     void folderUsesOnlyThoseBelowIt(String folder, String below) {
-        assertUsesOnly(internal(folder), internal(folder + " " + below)
-                .or(resideInAnyPackage(API, API + ".codec"))
-                .or(resideOutsideOfPackage(API + "..")));
+        assertUsesOnly(
+                internal(folder),
+                internal(folder + " " + below)
+                        .or(resideInAnyPackage(API, API + ".codec"))
+                        .or(resideOutsideOfPackage(API + "..")));
     }
 
     @Test
     void everyFolderHasARule() {
-        classes().that().resideInAPackage(INTERNAL + ".").should(be(internal(FOLDERS.replaceAll("[|#].*", "")))).check(CLASSES);
+        classes()
+                .that()
+                .resideInAPackage(INTERNAL + ".")
+                .should(be(internal(FOLDERS.replaceAll("[|#].*", ""))))
+                .check(CLASSES);
     }
 
     @ParameterizedTest(name = "{0}")
     @CsvSource(delimiter = '|', textBlock = ADAPTERS)
     void adapterUsesOnlyItsPackages(String adapter, String packages) {
-        assertUsesOnly(resideInAPackage(API + "." + adapter), internal(packages)
-                .or(resideInAnyPackage(API, API + ".codec", "javax.management..", "com.fasterxml.jackson..", "org.slf4j..")));
+        assertUsesOnly(
+                resideInAPackage(API + "." + adapter),
+                internal(packages)
+                        .or(resideInAnyPackage(
+                                API, API + ".codec", "javax.management..", "com.fasterxml.jackson..", "org.slf4j..")));
     }
 
     @ParameterizedTest(name = "{0}")
@@ -145,8 +158,14 @@ class ArchitectureTest {
     @ParameterizedTest(name = "{0}")
     @CsvSource(delimiter = '|', textBlock = LIBRARIES)
     void libraryIsUsedOnlyByItsOwners(String library, String owners) {
-        noClasses().that().resideInAPackage(INTERNAL + ".").and(DescribedPredicate.not(internal(owners)))
-                .should().dependOnClassesThat().resideInAPackage(library + "..").check(CLASSES);
+        noClasses()
+                .that()
+                .resideInAPackage(INTERNAL + ".")
+                .and(DescribedPredicate.not(internal(owners)))
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage(library + "..")
+                .check(CLASSES);
     }
 
     /** The metrics report what the released records cannot carry, so they may also use the SPI. */
@@ -158,8 +177,8 @@ class ArchitectureTest {
                 .that(metrics)
                 .should()
                 .dependOnClassesThat(resideInAPackage("io.raftqueue..")
-                        .and(DescribedPredicate.not(
-                                resideInAnyPackage(API, INTERNAL + "model.spi..").or(THREADS))))
+                        .and(DescribedPredicate.not(resideInAnyPackage(API, INTERNAL + "model.spi..")
+                                .or(THREADS))))
                 .check(CLASSES);
         noClasses()
                 .that()
@@ -170,7 +189,8 @@ class ArchitectureTest {
                 .should()
                 .dependOnClassesThat(resideInAPackage("io.raftqueue..")
                         .and(DescribedPredicate.not(resideInAPackage(API)))
-                        .and(DescribedPredicate.not(resideInAnyPackage("io.raftqueue.codec..", INTERNAL + "base.text.."))))
+                        .and(DescribedPredicate.not(
+                                resideInAnyPackage("io.raftqueue.codec..", INTERNAL + "base.text.."))))
                 .check(CLASSES);
     }
 
@@ -289,7 +309,6 @@ class ArchitectureTest {
                         .filter(access -> access.getTarget().getFullName().matches(creation))
                         .map(JavaAccess::getDescription))
                 .isEmpty();
-        
     }
 
     /** These methods start a JDK thread that never exits and pins the class loader of an undeployed application. */
@@ -310,7 +329,9 @@ class ArchitectureTest {
         noClasses()
                 .that()
                 .resideInAPackage(INTERNAL + ".")
-                .and(DescribedPredicate.not(internal("http base.time base.tls base.platform engine.net engine.jgroups.stack" + " engine.log.disk engine.replica.offline")))
+                .and(DescribedPredicate.not(
+                        internal("http base.time base.tls base.platform engine.net engine.jgroups.stack"
+                                + " engine.log.disk engine.replica.offline")))
                 .should(new ArchCondition<JavaClass>("use the machine's clock") {
                     @Override
                     public void check(JavaClass type, ConditionEvents events) {

@@ -1,8 +1,8 @@
 package io.raftqueue.fuzz;
 
-import io.raftqueue.simulation.ChildJvm;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.simulation.ChildJvm;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

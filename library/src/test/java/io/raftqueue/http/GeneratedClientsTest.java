@@ -1,9 +1,9 @@
 package io.raftqueue.http;
 
-import io.raftqueue.simulation.ChildJvm;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.RaftNode;
+import io.raftqueue.simulation.ChildJvm;
 import io.raftqueue.simulation.Prerequisites;
 import java.io.IOException;
 import java.io.InputStream;

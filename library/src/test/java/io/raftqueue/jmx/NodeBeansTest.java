@@ -1,6 +1,5 @@
 package io.raftqueue.jmx;
 
-import io.raftqueue.simulation.ChildJvm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -9,6 +8,7 @@ import io.raftqueue.NodeListener;
 import io.raftqueue.QueueSettings;
 import io.raftqueue.SendOptions;
 import io.raftqueue.internal.node.SingleNodeFixture;
+import io.raftqueue.simulation.ChildJvm;
 import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -419,7 +419,8 @@ class NodeBeansTest {
         connector.start();
         try {
             Path probe = Path.of(NodeBeansTest.class.getResource("Probe.java").toURI());
-            Process console = new ProcessBuilder(ChildJvm.JAVA,
+            Process console = new ProcessBuilder(
+                            ChildJvm.JAVA,
                             probe.toString(),
                             connector.getAddress().toString())
                     .redirectErrorStream(true)

@@ -35,7 +35,8 @@ class MutantPatternsTest {
     @ParameterizedTest
     @ValueSource(strings = {"no such text", "return"})
     void missingOrAmbiguousPatternFails(String pattern) {
-        assertThatThrownBy(() -> MutatedLibrary.mutatedSources(List.of(new Change("engine/consensus/Election", pattern, ""))))
+        assertThatThrownBy(() ->
+                        MutatedLibrary.mutatedSources(List.of(new Change("engine/consensus/Election", pattern, ""))))
                 .hasMessageContaining("occurs exactly once");
     }
 }

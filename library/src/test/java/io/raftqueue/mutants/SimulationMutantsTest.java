@@ -24,7 +24,8 @@ import org.junit.platform.launcher.listeners.TestExecutionSummary.Failure;
 class SimulationMutantsTest {
     private static final String WORKERS = "node.worker.WorkerModelTest#everyMessageIsHandledAndEveryWorkerTerminates";
     private static final String NODES = "engine.replica.RedriveSimulationTest#redrivesRunsAndCleaningHoldUnderFaults";
-    private static final String TOPICS = "engine.replica.TopicSimulationTest#noPublishIsPartialRepeatedOrReorderedUnderFaults";
+    private static final String TOPICS =
+            "engine.replica.TopicSimulationTest#noPublishIsPartialRepeatedOrReorderedUnderFaults";
     private static final String OUTCOMES =
             "engine.replica.OutcomeSimulationTest#noOutcomeIsWrongAndEveryWaiterEndsUnderFaults";
     private static final Map<String, String> CLEARED_SEEDS = new HashMap<>();
@@ -94,7 +95,10 @@ class SimulationMutantsTest {
                 "&& !moved.isEmpty()) {",
                 "&& !moved.isEmpty()) { return true; } else if (moved == null) {"),
         REDRIVE_SKIPS_A_MESSAGE_AFTER_A_FULL_PAGE(
-                NODES, "engine/queue/RedriveTask", "messages.get(limit - 1).id() + 1", "messages.get(limit - 1).id() + 9"),
+                NODES,
+                "engine/queue/RedriveTask",
+                "messages.get(limit - 1).id() + 1",
+                "messages.get(limit - 1).id() + 9"),
         REPEATED_ACK_REPLACES_THE_RESULT(
                 OUTCOMES,
                 "engine/queue/OutcomeRules",
@@ -119,7 +123,8 @@ class SimulationMutantsTest {
                 ""),
         REDRIVE_READS_WITHOUT_LIMIT(NODES, "engine/queue/RedrivePage", "readBytes += size(body);", ""),
         REDRIVE_MOVES_WITHOUT_LIMIT(NODES, "engine/queue/RedrivePage", "movedBytes += size(body);", ""),
-        REDRIVE_IGNORES_THE_ERROR(NODES, "engine/queue/RedrivePage", "return plan.error() == null ||", "return true ||"),
+        REDRIVE_IGNORES_THE_ERROR(
+                NODES, "engine/queue/RedrivePage", "return plan.error() == null ||", "return true ||"),
         DEAD_LETTERS_MOVE_WITHOUT_LIMIT(NODES, "engine/replica/DeadLetterMover", "|| bytes >= MAX_BYTES", ""),
         CLEANER_REWRITES_WITHOUT_LIMIT(NODES, "engine/replica/LogCleaner", "bytes += body.length;", ""),
         CLEANER_GIVES_UP_AT_ITS_LIMIT(NODES, "engine/replica/LogCleaner", "break;", "return List.of();"),

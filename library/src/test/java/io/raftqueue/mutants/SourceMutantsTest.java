@@ -139,9 +139,11 @@ class SourceMutantsTest {
                         "return Objects.requireNonNull(codec.decode(message), \"the codec returned null\");",
                         "return codec.decode(message);")),
         PRIORITY_WAITS_FOR_OLDER_MESSAGES(
-                "engine.queue.StateScriptsTest#scripts", change("engine/queue/QueueData", " || ready.priority > 0) {", ") {")),
+                "engine.queue.StateScriptsTest#scripts",
+                change("engine/queue/QueueData", " || ready.priority > 0) {", ") {")),
         RETURNED_MESSAGE_REGAINS_A_LOST_NAME(
-                "engine.queue.StateScriptsTest#scripts", change("engine/queue/RecentTakes", "message.lostName = true;", "")),
+                "engine.queue.StateScriptsTest#scripts",
+                change("engine/queue/RecentTakes", "message.lostName = true;", "")),
         STALE_MOVE_IS_APPLIED(
                 "engine.queue.StateScriptsTest#scripts",
                 change("engine/queue/DeadLetterMoves", "message.entry > command.readAtIndex()", "message.entry < 0")),
@@ -169,7 +171,10 @@ class SourceMutantsTest {
                         "if (!core.session.idle()) {\n            return true;")),
         SHUTDOWN_DOES_NOT_AWAIT_THE_TRANSFER(
                 "engine.replica.runtime.GracefulShutdownTest#closeWaitsForTheTransfer",
-                change("engine/replica/ReplicaFacade", "|| members.voters().size() < 2;", "|| members.voters().size() > 0;")),
+                change(
+                        "engine/replica/ReplicaFacade",
+                        "|| members.voters().size() < 2;",
+                        "|| members.voters().size() > 0;")),
         SHUTDOWN_TIMEOUT_IS_ZERO(
                 "engine.replica.runtime.GracefulShutdownTest#closeWaitsForTheTransfer",
                 change(
@@ -205,10 +210,16 @@ class SourceMutantsTest {
                         "replaceIncarnation(disk, marker, () -> new UUID(7, 7)); marker.write(disk);")),
         SNAPSHOT_DROPS_QUEUES_OF_THE_NEXT_ONE(
                 "engine.log.MessagesAndSnapshotsTest#queueCreatedAndDeletedAroundPendingSnapshotsDoesNotBreakRecovery",
-                change("engine/log/MessageIndex", "for (long uid : draft.dropped()) {", "for (long uid : dropped()) {")),
+                change(
+                        "engine/log/MessageIndex",
+                        "for (long uid : draft.dropped()) {",
+                        "for (long uid : dropped()) {")),
         A_NODE_DOES_NOT_START_AFTER_TWO_SNAPSHOTS(
                 "engine.replica.SnapshotsOnBusyDiskTest#nodeRestartsAfterQueueWasDeletedBetweenSnapshots",
-                change("engine/log/MessageIndex", "for (long uid : draft.dropped()) {", "for (long uid : dropped()) {"));
+                change(
+                        "engine/log/MessageIndex",
+                        "for (long uid : draft.dropped()) {",
+                        "for (long uid : dropped()) {"));
 
         private final String test;
         final List<Change> changes;

@@ -40,7 +40,13 @@ class NamesTest {
 
     @BeforeAll
     static void readSources() throws IOException {
-        for (String module : List.of("library", "library/spring-boot-starter", "examples", "server-launcher", "server-launcher/system-tests", "server-launcher/benchmarks")) {
+        for (String module : List.of(
+                "library",
+                "library/spring-boot-starter",
+                "examples",
+                "server-launcher",
+                "server-launcher/system-tests",
+                "server-launcher/benchmarks")) {
             try (Stream<Path> files = Files.walk(Page.ROOT.resolve(module).resolve("src"))) {
                 for (Path file :
                         files.filter(each -> each.toString().endsWith(".java")).toList()) {

@@ -15,53 +15,61 @@ import java.util.concurrent.TimeUnit;
 public record ChildJvm(int exitCode, String output) {
     public static final String JAVA = tool("java");
 
-/** The optimizing compiler only costs a short-lived JVM time. */
-public static final String QUICK_JIT = "-XX:TieredStopAtLevel=1";
+    /** The optimizing compiler only costs a short-lived JVM time. */
+    public static final String QUICK_JIT = "-XX:TieredStopAtLevel=1";
 
-private static final long TIMEOUT_SECONDS = 120;
+    private static final long TIMEOUT_SECONDS = 120;
 
-/** Returns the path of a program of this JDK. */
-public static String tool(String name) { return Path.of(System.getProperty("java.home"), "bin", name).toString(); }
+    /** Returns the path of a program of this JDK. */
+    public static String tool(String name) {
+        return Path.of(System.getProperty("java.home"), "bin", name).toString();
+    }
 
-/** Returns a modifiable command that runs a main class on this JVM's class path. */
-public static List<String> command(List<String> options, Class<?> main, String... arguments) {
-var command = new ArrayList<>(List.of(JAVA, "-cp", System.getProperty("java.class.path")));
-command.addAll(options);
-command.add(main.getName());
-command.addAll(List.of(arguments));
-return command;
-}
+    /** Returns a modifiable command that runs a main class on this JVM's class path. */
+    public static List<String> command(List<String> options, Class<?> main, String... arguments) {
+        var command = new ArrayList<>(List.of(JAVA, "-cp", System.getProperty("java.class.path")));
+        command.addAll(options);
+        command.add(main.getName());
+        command.addAll(List.of(arguments));
+        return command;
+    }
 
-/** Returns a builder for a short-lived JVM. */
-public static ProcessBuilder of(Class<?> main, String... arguments) { return new ProcessBuilder(command(List.of(QUICK_JIT), main, arguments)); }
+    /** Returns a builder for a short-lived JVM. */
+    public static ProcessBuilder of(Class<?> main, String... arguments) {
+        return new ProcessBuilder(command(List.of(QUICK_JIT), main, arguments));
+    }
 
-/** Starts a JVM with a heap of 256 MB, whose stdout and stderr go to the log. */
-public static Process startSmall(Class<?> main, Path log, String... arguments) throws IOException {
-return startSmall(List.of(), main, log, List.of(arguments));
-}
+    /** Starts a JVM with a heap of 256 MB, whose stdout and stderr go to the log. */
+    public static Process startSmall(Class<?> main, Path log, String... arguments) throws IOException {
+        return startSmall(List.of(), main, log, List.of(arguments));
+    }
 
-public static Process startSmall(List<String> options, Class<?> main, Path log, List<String> arguments) throws IOException {
-var all = new ArrayList<>(List.of(QUICK_JIT, "-XX:+UseSerialGC", "-Xmx256m"));
-all.addAll(options);
-return start(command(all, main, arguments.toArray(String[]::new)), log);
-}
+    public static Process startSmall(List<String> options, Class<?> main, Path log, List<String> arguments)
+            throws IOException {
+        var all = new ArrayList<>(List.of(QUICK_JIT, "-XX:+UseSerialGC", "-Xmx256m"));
+        all.addAll(options);
+        return start(command(all, main, arguments.toArray(String[]::new)), log);
+    }
 
-private static Process start(List<String> command, Path log) throws IOException {
-return new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile()).start();
-}
+    private static Process start(List<String> command, Path log) throws IOException {
+        return new ProcessBuilder(command)
+                .redirectErrorStream(true)
+                .redirectOutput(log.toFile())
+                .start();
+    }
 
     /** Runs the class with the directory as its argument, and waits until it exits. */
     public static ChildJvm run(Class<?> main, Path directory, List<String> jvmFlags)
             throws IOException, InterruptedException {
         var options = new ArrayList<>(List.of(QUICK_JIT));
-options.addAll(jvmFlags);
-return run(command(options, main, directory.toString()), directory);
-}
+        options.addAll(jvmFlags);
+        return run(command(options, main, directory.toString()), directory);
+    }
 
-/** Runs the command until it exits, with its output in a file in the directory. */
-public static ChildJvm run(List<String> command, Path directory) throws IOException, InterruptedException {
-Path output = Files.createTempFile(directory, "child", ".txt");
-Process process = start(command, output);
+    /** Runs the command until it exits, with its output in a file in the directory. */
+    public static ChildJvm run(List<String> command, Path directory) throws IOException, InterruptedException {
+        Path output = Files.createTempFile(directory, "child", ".txt");
+        Process process = start(command, output);
         try {
             if (!process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
                 throw new AssertionError("the JVM did not exit: " + Files.readString(output));

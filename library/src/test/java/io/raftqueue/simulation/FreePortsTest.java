@@ -3,7 +3,6 @@ package io.raftqueue.simulation;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.nio.file.Path;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
@@ -17,9 +16,7 @@ class FreePortsTest {
     void concurrentJvmsNeverGetTheSamePort() throws Exception {
         Set<Integer> ours = Set.copyOf(FreePorts.of(PORTS));
 
-        Process other = ChildJvm.of(OtherJvm.class)
-                .redirectErrorStream(true)
-                .start();
+        Process other = ChildJvm.of(OtherJvm.class).redirectErrorStream(true).start();
         String printed = new String(other.getInputStream().readAllBytes(), UTF_8);
 
         assertThat(other.waitFor()).as(printed).isZero();

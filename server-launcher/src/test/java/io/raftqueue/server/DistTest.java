@@ -1,21 +1,16 @@
 package io.raftqueue.server;
 
-import static io.raftqueue.server.DistFiles.variables;
-import static io.raftqueue.server.DistFiles.imageJvmFlags;
-import static io.raftqueue.server.DistFiles.imageVariables;
-import static io.raftqueue.server.DistFiles.version;
 import static io.raftqueue.server.DistFiles.compose;
 import static io.raftqueue.server.DistFiles.file;
+import static io.raftqueue.server.DistFiles.imageVariables;
+import static io.raftqueue.server.DistFiles.variables;
+import static io.raftqueue.server.DistFiles.version;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.MatchResult;
@@ -24,7 +19,6 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.yaml.snakeyaml.Yaml;
 
 /** Checks that the files in {@code dist} are consistent and document their prerequisites. */
 class DistTest {

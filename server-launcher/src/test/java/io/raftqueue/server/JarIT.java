@@ -25,7 +25,8 @@ class JarIT {
     }
 
     private String run(String... arguments) throws Exception {
-        var command = new ArrayList<>(List.of(ChildJvm.JAVA, ChildJvm.QUICK_JIT, "-jar", System.getProperty("queue.jar")));
+        var command =
+                new ArrayList<>(List.of(ChildJvm.JAVA, ChildJvm.QUICK_JIT, "-jar", System.getProperty("queue.jar")));
         command.addAll(List.of(arguments));
         ChildJvm jar = ChildJvm.run(command, directory);
         assertThat(jar.exitCode()).as(jar.output()).isZero();

@@ -30,6 +30,8 @@ final class LibraryVersionCheck implements ApplicationContextInitializer<Configu
     private static @Nullable String versionOf(Package classes) {
         String title = classes.getImplementationTitle();
         String version = classes.getImplementationVersion();
-        return title == null || version == null || !title.startsWith("RaftQueue") ? null : version.replaceFirst("\\+.*", "");
+        return title == null || version == null || !title.startsWith("RaftQueue")
+                ? null
+                : version.replaceFirst("\\+.*", "");
     }
 }

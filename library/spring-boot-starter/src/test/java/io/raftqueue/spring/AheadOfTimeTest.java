@@ -1,8 +1,8 @@
 package io.raftqueue.spring;
 
-import io.raftqueue.simulation.ChildJvm;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.simulation.ChildJvm;
 import io.raftqueue.simulation.FreePorts;
 import java.io.File;
 import java.nio.file.Files;

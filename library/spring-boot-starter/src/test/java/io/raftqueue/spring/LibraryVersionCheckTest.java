@@ -14,7 +14,8 @@ class LibraryVersionCheckTest {
 
     @Test
     void refusesAnotherVersion() {
-        assertThatThrownBy(() -> LibraryVersionCheck.check(starter, new Jar().with("RaftQueue library", "0.7.0+dbcc26b")))
+        assertThatThrownBy(
+                        () -> LibraryVersionCheck.check(starter, new Jar().with("RaftQueue library", "0.7.0+dbcc26b")))
                 .hasMessageContainingAll("starter 0.8.0 ", "library 0.7.0.", "the same version");
     }
 

@@ -1,9 +1,9 @@
 package io.raftqueue.spring;
 
-import io.raftqueue.simulation.ChildJvm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.raftqueue.simulation.ChildJvm;
 import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;

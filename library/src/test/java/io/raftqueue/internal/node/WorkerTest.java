@@ -1,6 +1,5 @@
 package io.raftqueue.internal.node;
 
-import io.raftqueue.simulation.ChildJvm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -15,6 +14,7 @@ import io.raftqueue.internal.engine.replica.LoggedLines;
 import io.raftqueue.internal.model.command.CommandCodec;
 import io.raftqueue.internal.node.SingleNodeFixture.AccessMode;
 import io.raftqueue.internal.node.worker.Workers;
+import io.raftqueue.simulation.ChildJvm;
 import java.io.IOException;
 import java.lang.reflect.Field;
 import java.nio.file.Files;

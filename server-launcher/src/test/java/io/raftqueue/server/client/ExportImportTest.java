@@ -1,6 +1,5 @@
 package io.raftqueue.server.client;
 
-import io.raftqueue.simulation.ChildJvm;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -12,6 +11,7 @@ import io.raftqueue.SendOptions;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.server.Main;
+import io.raftqueue.simulation.ChildJvm;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -159,10 +159,7 @@ class ExportImportTest extends ProxiedNodeFixture {
 
     /** Runs {@code queue export --settings} in its own process, because it writes to the real stdout. */
     static List<String> export(Path directory) throws IOException, InterruptedException {
-        Process export = ChildJvm.of(Main.class,
-                        "export",
-                        directory.toString(),
-                        "--settings")
+        Process export = ChildJvm.of(Main.class, "export", directory.toString(), "--settings")
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
         List<String> lines = new String(export.getInputStream().readAllBytes(), StandardCharsets.UTF_8)

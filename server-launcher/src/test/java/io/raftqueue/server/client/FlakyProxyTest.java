@@ -1,6 +1,5 @@
 package io.raftqueue.server.client;
 
-import io.raftqueue.simulation.ChildJvm;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -14,11 +13,11 @@ import io.raftqueue.internal.model.command.SendingCommand;
 import io.raftqueue.server.Main;
 import io.raftqueue.server.client.messages.QueueClient;
 import io.raftqueue.server.client.terminal.CommandFailure;
+import io.raftqueue.simulation.ChildJvm;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -362,7 +361,8 @@ class FlakyProxyTest extends ProxiedNodeFixture {
             return loseResponse(request);
         };
         injectFaults(sending(), signals, rejectWith(502), rejectWith(502), ProxiedNodeFixture::tooLarge);
-        command.complete(ChildJvm.of(Main.class, "send", name, "--server=" + address()).start());
+        command.complete(
+                ChildJvm.of(Main.class, "send", name, "--server=" + address()).start());
         try (var stdin = command.join().getOutputStream()) {
             stdin.write("a\n".getBytes(UTF_8));
         }

@@ -1,14 +1,11 @@
 package io.raftqueue.server.client;
 
-import io.raftqueue.simulation.ChildJvm;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.server.Main;
+import io.raftqueue.simulation.ChildJvm;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -16,7 +13,8 @@ import org.junit.jupiter.api.Test;
 @Tag("slow")
 class ImportProcessTest extends ProxiedNodeFixture {
     private Process startImport() throws IOException {
-        return ChildJvm.of(Main.class, "import", "--to=" + name, "--server=" + address()).start();
+        return ChildJvm.of(Main.class, "import", "--to=" + name, "--server=" + address())
+                .start();
     }
 
     @Test

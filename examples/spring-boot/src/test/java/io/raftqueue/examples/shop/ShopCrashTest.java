@@ -3,9 +3,9 @@ package io.raftqueue.examples.shop;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.raftqueue.simulation.ChildJvm;
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.Postgres;
-import io.raftqueue.simulation.ChildJvm;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;

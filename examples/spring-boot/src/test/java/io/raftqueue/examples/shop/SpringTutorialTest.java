@@ -1,11 +1,11 @@
 package io.raftqueue.examples.shop;
 
-import io.raftqueue.simulation.ChildJvm;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.pages.Page;
+import io.raftqueue.simulation.ChildJvm;
 import io.raftqueue.simulation.FreePorts;
 import java.io.File;
 import java.nio.file.Files;

@@ -3,8 +3,8 @@ package io.raftqueue.spring.lifecycle;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.ChildJvm;
+import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.spring.lifecycle.Journal.Kind;
 import io.raftqueue.spring.lifecycle.Journal.Line;
 import java.io.IOException;

@@ -1,6 +1,5 @@
 package io.raftqueue.internal.engine.log;
 
-import io.raftqueue.simulation.ChildJvm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -9,6 +8,7 @@ import io.raftqueue.internal.engine.log.disk.DiskFile;
 import io.raftqueue.internal.engine.log.disk.NioDirectory;
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk.Fault;
+import io.raftqueue.simulation.ChildJvm;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -130,8 +130,7 @@ class EngineDefectsTest {
 
     @Test
     void secondProcessIsRejectedImmediately(@TempDir Path directory) throws Exception {
-        Process holder = ChildJvm.of(DirectoryHolder.class,
-                        directory.toString())
+        Process holder = ChildJvm.of(DirectoryHolder.class, directory.toString())
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
         try (BufferedReader out =
@@ -151,8 +150,7 @@ class EngineDefectsTest {
         try (LogFixture f = LogFixture.open(NioDirectory.open(directory))) {
             assertThatThrownBy(() -> LogFixture.open(NioDirectory.open(directory)))
                     .isInstanceOf(DirectoryInUseException.class);
-            Process other = ChildJvm.of(DirectoryHolder.class,
-                            directory.toString())
+            Process other = ChildJvm.of(DirectoryHolder.class, directory.toString())
                     .redirectErrorStream(true)
                     .start();
             String output = new String(other.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);

@@ -1,10 +1,10 @@
 package io.raftqueue.internal.engine.log;
 
-import io.raftqueue.simulation.ChildJvm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.raftqueue.internal.engine.log.disk.NioDirectory;
+import io.raftqueue.simulation.ChildJvm;
 import java.io.FileInputStream;
 import java.io.IOException;
 import java.nio.file.Files;

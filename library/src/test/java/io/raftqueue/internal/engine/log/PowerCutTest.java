@@ -1,9 +1,9 @@
 package io.raftqueue.internal.engine.log;
 
-import io.raftqueue.simulation.ChildJvm;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.engine.log.disk.NioDirectory;
+import io.raftqueue.simulation.ChildJvm;
 import io.raftqueue.simulation.Prerequisites;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -71,9 +71,7 @@ class PowerCutTest {
     }
 
     private static long writeUntilCut(Path mount, int cut, long millis) throws Exception {
-        Process writer = ChildJvm.of(Writer.class,
-                        mount.resolve("data").toString(),
-                        Integer.toString(cut))
+        Process writer = ChildJvm.of(Writer.class, mount.resolve("data").toString(), Integer.toString(cut))
                 .redirectError(ProcessBuilder.Redirect.DISCARD)
                 .start();
         long acked = 0;

@@ -280,8 +280,8 @@ public class PeerCodecTest {
         for (byte[] payload : List.of(new byte[0], new byte[] {9}, configuration("nowhere"), ofAnotherCluster)) {
             Entry entry = new Entry(1, 1, true, 0, payload);
             var request = new RaftMessage.AppendRequest(1, 0, 0, 0, 0, List.of(entry));
-            byte[] bytes = PeerCodec.encode(from(
-                    new Consensus(new io.raftqueue.internal.engine.consensus.Envelope(CLUSTER, SENDER, TARGET, request))));
+            byte[] bytes = PeerCodec.encode(from(new Consensus(
+                    new io.raftqueue.internal.engine.consensus.Envelope(CLUSTER, SENDER, TARGET, request))));
             assertThatThrownBy(() -> PeerCodec.decode(bytes)).isInstanceOf(IllegalArgumentException.class);
         }
     }

@@ -95,7 +95,8 @@ class SplitApplicationTest {
         assertThat(problems(onlyItself)).isEmpty();
         node.disk = node.disk.crash(write -> true);
 
-        try (var logged = new LoggedLines(Class.forName("io.raftqueue.internal.engine.membership.MembershipProblems"))) {
+        try (var logged =
+                new LoggedLines(Class.forName("io.raftqueue.internal.engine.membership.MembershipProblems"))) {
             ReplicaCore core =
                     node.start(withList ? new Begin.Members(List.of("node01=app1:3001", "node02=app2:3001")) : JOIN);
             node.advance(core, 15_000);

@@ -1,8 +1,8 @@
 package io.raftqueue.benchmark.library;
 
-import io.raftqueue.simulation.ChildJvm;
 import io.raftqueue.benchmark.Load;
 import io.raftqueue.internal.node.TestTransport;
+import io.raftqueue.simulation.ChildJvm;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.PrintStream;

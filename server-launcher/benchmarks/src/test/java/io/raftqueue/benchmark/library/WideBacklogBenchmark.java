@@ -1,6 +1,5 @@
 package io.raftqueue.benchmark.library;
 
-import io.raftqueue.simulation.ChildJvm;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.Message;
@@ -12,6 +11,7 @@ import io.raftqueue.Subscription;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.base.heap.JvmHeap;
 import io.raftqueue.internal.engine.log.BackupReader;
+import io.raftqueue.simulation.ChildJvm;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,7 +1,7 @@
 package io.raftqueue.benchmark.server;
 
-import io.raftqueue.simulation.ChildJvm;
 import io.raftqueue.internal.base.text.HostPort;
+import io.raftqueue.simulation.ChildJvm;
 import io.raftqueue.system.harness.Launch;
 import io.raftqueue.system.harness.Processes;
 import io.raftqueue.system.harness.ThreeNodeCluster;

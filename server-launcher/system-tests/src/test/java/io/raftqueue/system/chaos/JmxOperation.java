@@ -1,12 +1,11 @@
 package io.raftqueue.system.chaos;
 
-import io.raftqueue.simulation.ChildJvm;
 import com.sun.tools.attach.AttachNotSupportedException;
 import com.sun.tools.attach.VirtualMachine;
+import io.raftqueue.simulation.ChildJvm;
 import io.raftqueue.system.faults.Command;
 import io.raftqueue.system.faults.NetworkLab;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -27,8 +26,9 @@ public final class JmxOperation {
      */
     static boolean call(NetworkLab lab, NodeSlot slot, String operation, String... arguments) throws IOException {
         var command = new ArrayList<>(lab.prefix(slot.number()));
-        command.addAll(ChildJvm.command(List.of(ChildJvm.QUICK_JIT,
-                "-Xmx64m"), JmxOperation.class,
+        command.addAll(ChildJvm.command(
+                List.of(ChildJvm.QUICK_JIT, "-Xmx64m"),
+                JmxOperation.class,
                 Long.toString(slot.process().pid()),
                 slot.id(),
                 operation));

@@ -1,9 +1,8 @@
 package io.raftqueue.system.faults;
 
-import java.util.List;
-import io.raftqueue.simulation.ChildJvm;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.simulation.ChildJvm;
 import io.raftqueue.simulation.Prerequisites;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -11,6 +10,7 @@ import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;

@@ -1,8 +1,8 @@
 package io.raftqueue.system.faults;
 
-import io.raftqueue.simulation.ChildJvm;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.simulation.ChildJvm;
 import io.raftqueue.simulation.Prerequisites;
 import io.raftqueue.system.faults.FaultyDisk.Count;
 import java.io.BufferedReader;
@@ -41,9 +41,7 @@ class FaultyDiskTest {
         disk = FaultyDisk.below(scratch.resolve("faulty"), scratch);
         Files.createDirectories(scratch.resolve("faulty"));
         Files.createDirectories(scratch.resolve("faulty-not"));
-        var builder = ChildJvm.of(Writer.class)
-                .directory(scratch.toFile())
-                .redirectErrorStream(true);
+        var builder = ChildJvm.of(Writer.class).directory(scratch.toFile()).redirectErrorStream(true);
         builder.environment().putAll(disk.environment());
         writer = builder.start();
         commands = new PrintStream(writer.getOutputStream(), true, StandardCharsets.US_ASCII);

@@ -39,9 +39,8 @@ final class PortForwarder implements AutoCloseable {
         Path directory = Files.createTempDirectory("door-");
         Path socket = directory.resolve("socket");
         var command = new ArrayList<>(hubPrefix);
-        command.addAll(ChildJvm.command(List.of(ChildJvm.QUICK_JIT,
-                "-Xmx32m"), PortForwarder.class,
-                socket.toString()));
+        command.addAll(
+                ChildJvm.command(List.of(ChildJvm.QUICK_JIT, "-Xmx32m"), PortForwarder.class, socket.toString()));
         Process helper = new ProcessBuilder(command)
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();

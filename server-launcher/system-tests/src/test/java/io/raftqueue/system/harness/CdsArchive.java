@@ -1,9 +1,9 @@
 package io.raftqueue.system.harness;
 
-import io.raftqueue.simulation.ChildJvm;
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import io.raftqueue.simulation.ChildJvm;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;

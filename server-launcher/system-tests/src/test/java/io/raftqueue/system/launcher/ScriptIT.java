@@ -1,11 +1,11 @@
 package io.raftqueue.system.launcher;
 
-import io.raftqueue.simulation.ChildJvm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.server.DistFiles;
 import io.raftqueue.server.client.terminal.CommandFailure;
+import io.raftqueue.simulation.ChildJvm;
 import io.raftqueue.system.harness.NodeProcess;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.Delivery;
-import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.ChildJvm;
+import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.spring.Applications;
 import io.raftqueue.spring.Applications.StarterOnly;
 import io.raftqueue.spring.QueueScheduled;

@@ -24,8 +24,7 @@ final class DirectCarrier extends Carrier {
     private final boolean shipped;
     private final Map<String, FrameSender> bulkSenders = new ConcurrentHashMap<>();
 
-    DirectCarrier(
-            PortTransport transport, PeerConnections connections, PeerPort.Listener receiver, boolean shipped) {
+    DirectCarrier(PortTransport transport, PeerConnections connections, PeerPort.Listener receiver, boolean shipped) {
         this.transport = transport;
         this.connections = connections;
         this.receiver = receiver;

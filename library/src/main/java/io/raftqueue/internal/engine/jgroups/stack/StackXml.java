@@ -60,7 +60,8 @@ public record StackXml(String location) implements StackSource {
 
     @Override
     public boolean usesGroup() {
-        return !PortTransport.class.isAssignableFrom(classOf(read().getProtocolStack().get(0)));
+        return !PortTransport.class.isAssignableFrom(
+                classOf(read().getProtocolStack().get(0)));
     }
 
     /** Whether other machines may reach this stack even if the Raft address is on loopback. */

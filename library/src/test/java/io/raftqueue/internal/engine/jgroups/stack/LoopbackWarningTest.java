@@ -1,11 +1,11 @@
 package io.raftqueue.internal.engine.jgroups.stack;
 
-import io.raftqueue.simulation.ChildJvm;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.RaftNode;
 import io.raftqueue.Transport;
 import io.raftqueue.internal.engine.replica.LoggedLines;
+import io.raftqueue.simulation.ChildJvm;
 import io.raftqueue.simulation.FreePorts;
 import java.net.InetAddress;
 import java.nio.file.Files;
@@ -36,9 +36,7 @@ class LoopbackWarningTest {
 
     private static List<String> run(Class<?> application, Path directory) throws Exception {
         Path output = directory.resolve("output");
-        Process process = ChildJvm.of(application,
-                        directory.toString(),
-                        "127.0.0.1:" + FreePorts.one())
+        Process process = ChildJvm.of(application, directory.toString(), "127.0.0.1:" + FreePorts.one())
                 .redirectErrorStream(true)
                 .redirectOutput(output.toFile())
                 .start();

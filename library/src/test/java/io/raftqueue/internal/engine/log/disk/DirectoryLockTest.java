@@ -1,6 +1,5 @@
 package io.raftqueue.internal.engine.log.disk;
 
-import io.raftqueue.simulation.ChildJvm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
@@ -8,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import io.raftqueue.internal.engine.log.disk.PathFaults.Fault;
 import io.raftqueue.internal.engine.log.disk.PathFaults.Kind;
 import io.raftqueue.internal.engine.log.disk.PathFaults.Operation;
+import io.raftqueue.simulation.ChildJvm;
 import java.io.File;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -47,9 +47,7 @@ class DirectoryLockTest {
     }
 
     private static Process start(Path directory, String owner) throws IOException {
-        return ChildJvm.of(LockingProcess.class,
-                        directory.toString(),
-                        owner)
+        return ChildJvm.of(LockingProcess.class, directory.toString(), owner)
                 .redirectErrorStream(true)
                 .start();
     }

@@ -109,7 +109,8 @@ class HostilePeerTest {
             case 8 ->
                 new InitialConfiguration(InternalEntryCodec.encode(
                         new Configuration(cluster, List.of(new Member("ghost", from, NOBODY, "", true)))));
-            default -> new Consensus(new io.raftqueue.internal.engine.consensus.Envelope(cluster, from, to, raftMessage()));
+            default ->
+                new Consensus(new io.raftqueue.internal.engine.consensus.Envelope(cluster, from, to, raftMessage()));
         };
     }
 

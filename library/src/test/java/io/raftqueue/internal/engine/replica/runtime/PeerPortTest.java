@@ -198,7 +198,8 @@ class PeerPortTest {
                     for (UUID from : List.of(sender, members.get((i + 1) % 3))) {
                         for (long claimed : new long[] {Long.MAX_VALUE, term + 1, term}) {
                             var heartbeat = new RaftMessage.Heartbeat(claimed, 1, 1, 0);
-                            var inner = new io.raftqueue.internal.engine.consensus.Envelope(clusterId, from, to, heartbeat);
+                            var inner =
+                                    new io.raftqueue.internal.engine.consensus.Envelope(clusterId, from, to, heartbeat);
                             var message = new PeerMessage.Consensus(inner);
                             try (Socket socket = dial(cluster, i)) {
                                 socket.getOutputStream()
