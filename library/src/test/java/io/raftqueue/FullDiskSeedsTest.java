@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.internal.engine.log.disk.SmallDisk;
 import io.raftqueue.simulation.FreePorts;
+import io.raftqueue.simulation.SmallDisk;
 import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;

@@ -1,6 +1,6 @@
 package io.raftqueue.http;
 
-import java.io.ByteArrayOutputStream;
+import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetSocketAddress;
@@ -13,7 +13,7 @@ import java.util.Locale;
 /** A raw HTTP client, for requests that a well-behaved client library would not send. */
 public final class RawHttp implements AutoCloseable {
     /** The socket underneath TLS, if any. Closing it simulates a killed client. */
-    final Socket raw = new Socket();
+    final Socket raw;
 
     public final Socket socket;
     private final InputStream in;
@@ -25,7 +25,7 @@ public final class RawHttp implements AutoCloseable {
             return new String(body, StandardCharsets.UTF_8);
         }
 
-        String header(String name) {
+        public String header(String name) {
             return head.stream()
                     .filter(line -> line.toLowerCase(Locale.ROOT).startsWith(name.toLowerCase(Locale.ROOT) + ":"))
                     .map(line -> line.substring(name.length() + 1).trim())
@@ -34,7 +34,14 @@ public final class RawHttp implements AutoCloseable {
         }
     }
 
+    public RawHttp(Socket connected) throws IOException {
+        raw = connected;
+        socket = connected;
+        in = new BufferedInputStream(socket.getInputStream());
+    }
+
     public RawHttp(String address) throws IOException {
+        raw = new Socket();
         int colon = address.lastIndexOf(':');
         String host = colon == 0 ? "localhost" : address.substring(0, colon);
         int port = Integer.parseInt(address.substring(colon + 1));
@@ -42,7 +49,7 @@ public final class RawHttp implements AutoCloseable {
         raw.setSoTimeout(60_000);
         raw.connect(new InetSocketAddress(host, port));
         socket = Https.isAt(address) ? Https.client().getSocketFactory().createSocket(raw, host, port, true) : raw;
-        in = new java.io.BufferedInputStream(socket.getInputStream());
+        in = new BufferedInputStream(socket.getInputStream());
     }
 
     /** Sends one request, such as {@code GET /path}, on a new connection. The body may be null. */
@@ -89,25 +96,19 @@ public final class RawHttp implements AutoCloseable {
 
     /** Reads the next response; returns null if the connection closed instead. */
     public RawResponse read(boolean headOnly) throws IOException {
-        var head = new ByteArrayOutputStream();
-        while (!endsHead(head.toByteArray())) {
+        var head = new StringBuilder();
+        while (head.indexOf("\r\n\r\n", head.length() - 4) < 0) {
             int b = in.read();
             if (b < 0) {
                 return null;
             }
-            head.write(b);
+            head.append((char) b);
         }
-        List<String> lines =
-                Arrays.asList(head.toString(StandardCharsets.ISO_8859_1).trim().split("\r\n"));
+        List<String> lines = Arrays.asList(head.toString().trim().split("\r\n"));
         var response = new RawResponse(Integer.parseInt(lines.get(0).split(" ")[1]), lines, new byte[0]);
         String length = response.header("Content-Length");
         byte[] body = headOnly || length == null ? new byte[0] : in.readNBytes(Integer.parseInt(length));
         return new RawResponse(response.status(), lines, body);
-    }
-
-    private static boolean endsHead(byte[] b) {
-        int n = b.length;
-        return n >= 4 && b[n - 4] == '\r' && b[n - 3] == '\n' && b[n - 2] == '\r' && b[n - 1] == '\n';
     }
 
     @Override

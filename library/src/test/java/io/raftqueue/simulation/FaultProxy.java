@@ -138,11 +138,6 @@ public final class FaultProxy implements AutoCloseable {
         return faults(request -> requests.incrementAndGet() % nth == 0 ? fault : Fault.NONE);
     }
 
-    /** Responds to larger bodies with 413, in place of any other rule. */
-    public FaultProxy refuseBodiesOver(int bytes) {
-        return faults(request -> request.bodyBytes() > bytes ? Fault.TOO_LARGE : Fault.NONE);
-    }
-
     /** Accepts connections but forwards nothing until {@link #thaw}, like a stopped process. */
     public synchronized void freeze() {
         frozen = true;

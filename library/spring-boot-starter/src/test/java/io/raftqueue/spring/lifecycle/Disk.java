@@ -2,7 +2,7 @@ package io.raftqueue.spring.lifecycle;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.raftqueue.internal.engine.log.disk.SmallDisk;
+import io.raftqueue.simulation.SmallDisk;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;

@@ -3,7 +3,8 @@ package io.raftqueue.internal.engine.log;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.engine.log.disk.NioDirectory;
-import io.raftqueue.internal.engine.log.disk.SmallDisk;
+import io.raftqueue.simulation.SmallDisk;
+import io.raftqueue.simulation.SystemCommand;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
@@ -48,7 +49,7 @@ class FullFileSystemsTest {
             }
             f.log.reclaim(); // creates the reserve
             f.close();
-            SmallDisk.run(
+            SystemCommand.run(
                     "cp",
                     "-a",
                     data.toString(),

@@ -3,11 +3,9 @@ package io.raftqueue.benchmark.library;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftNodeBuilder;
 import io.raftqueue.RaftQueue;
-import io.raftqueue.Role;
 import io.raftqueue.benchmark.Load;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.node.TestTransport;
-import io.raftqueue.simulation.FreePorts;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
@@ -17,14 +15,10 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
-import java.util.Locale;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
-import org.awaitility.Awaitility;
 
 /**
- * Runs cluster nodes in this JVM through the public API. With {@code DIRECTORY id=host:port...} it runs all members;
- * with {@code DIRECTORY join host:port} it runs one node that joins that cluster. Reads one command per line and
+ * Runs the members {@code DIRECTORY id=host:port...} in this JVM through the public API. Reads one command per line and
  * responds with a line that starts with {@code "= "}.
  */
 final class ClusterMain {
@@ -55,16 +49,7 @@ final class ClusterMain {
     }
 
     private void start(Path directory, String[] startupArgs) throws InterruptedException {
-        if (startupArgs[0].equals("join")) {
-            nodes.add(RaftNode.builder()
-                    .transport(TestTransport.SELECTED)
-                    .id("joiner")
-                    .raftAddress("localhost:" + FreePorts.one())
-                    .directory(directory.resolve("joiner"))
-                    .join(startupArgs[1])
-                    .start());
-            return;
-        }
+
         for (String member : startupArgs) {
             String id = member.substring(0, member.indexOf('='));
             RaftNodeBuilder builder =
@@ -92,7 +77,6 @@ final class ClusterMain {
                                 Long.parseLong(command[1]),
                                 Integer.parseInt(command[2]))
                         .line();
-            case "joining" -> whileJoining(Integer.parseInt(command[1]), Integer.parseInt(command[2]));
             case "first" -> firstSendAndTake(Integer.parseInt(command[1]));
             case "capacity" -> Long.toString(TrackedKind.valueOf(command[1]).fill(queue("default")));
             case "size" -> Long.toString(queue("default").size());
@@ -141,33 +125,6 @@ final class ClusterMain {
             throw new IllegalStateException(empty.get() + " takes found nothing");
         }
         return stats;
-    }
-
-    /** Sends until the fourth member is a voter. Returns the elapsed seconds, followed by the stats. */
-    private String whileJoining(int window, int bytes) throws InterruptedException {
-        RaftQueue<byte[]> queue = queue("default");
-        byte[] payload = new byte[bytes];
-        int before = nodes.size();
-        RaftNode leader = nodes.stream()
-                .filter(n -> n.id().equals(n.status().leaderId()))
-                .findFirst()
-                .orElseThrow();
-        AtomicBoolean voter = new AtomicBoolean();
-        long startNanos = System.nanoTime();
-        Thread watch = new Thread(() -> {
-            Awaitility.await().forever().pollInterval(Duration.ofMillis(20)).until(() -> voters(leader) > before);
-            voter.set(true);
-        });
-        watch.setDaemon(true);
-        watch.start();
-        Load.Stats stats = Load.run(window, () -> !voter.get(), () -> queue.sendAsync(payload));
-        return String.format(Locale.ROOT, "%.1f %s", (System.nanoTime() - startNanos) / 1e9, stats.line());
-    }
-
-    private static long voters(RaftNode leader) {
-        return leader.status().members().stream()
-                .filter(member -> member.role() != Role.LEARNER)
-                .count();
     }
 
     /** Sends a message, takes the oldest one, and returns its length. */

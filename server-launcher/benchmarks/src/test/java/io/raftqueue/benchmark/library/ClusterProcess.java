@@ -33,17 +33,16 @@ final class ClusterProcess implements AutoCloseable {
 
     ClusterProcess(Path directory, int heapMegabytes, String... startupArgs) throws IOException {
         name = directory.getFileName().toString();
-        List<String> command = new ArrayList<>();
-        command.add(ChildJvm.JAVA);
-        command.add("-Xmx" + heapMegabytes + "m");
-        command.add("-Dtest.transport=" + TestTransport.SELECTED);
+        List<String> options = new ArrayList<>();
+
+        options.add("-Xmx" + heapMegabytes + "m");
+        options.add("-Dtest.transport=" + TestTransport.SELECTED);
         for (String option : OPTIONS.split(" ")) {
             if (!option.isBlank()) {
-                command.add(option.replace("%s", name));
+                options.add(option.replace("%s", name));
             }
         }
-        command.addAll(List.of(
-                "-cp", System.getProperty("java.class.path"), ClusterMain.class.getName(), directory.toString()));
+        List<String> command = ChildJvm.command(options, ClusterMain.class, directory.toString());
         command.addAll(List.of(startupArgs));
         process = new ProcessBuilder(command)
                 .redirectError(ProcessBuilder.Redirect.INHERIT)

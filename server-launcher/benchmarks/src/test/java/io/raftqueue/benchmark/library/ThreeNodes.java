@@ -8,7 +8,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 
 /** A ready cluster of three nodes in this JVM, with fsync enabled. */
 final class ThreeNodes implements AutoCloseable {
@@ -31,10 +30,6 @@ final class ThreeNodes implements AutoCloseable {
         for (RaftNode node : cluster.startAll().nodes()) {
             node.awaitReady(Duration.ofSeconds(30));
         }
-    }
-
-    List<RaftNode> all() {
-        return cluster.nodes();
     }
 
     RaftNode leader() {

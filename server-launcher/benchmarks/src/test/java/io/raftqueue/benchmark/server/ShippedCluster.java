@@ -81,10 +81,6 @@ final class ShippedCluster implements AutoCloseable {
         return cluster.node(cluster.leader()).pid();
     }
 
-    void killLeader() throws InterruptedException {
-        cluster.node(cluster.leader()).kill();
-    }
-
     /** Kills all nodes, and starts them again. */
     void restart() throws InterruptedException {
         for (int node = 0; node < nodes; node++) {

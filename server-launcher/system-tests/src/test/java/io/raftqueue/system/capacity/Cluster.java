@@ -4,8 +4,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.Tls;
-import io.raftqueue.internal.engine.log.disk.SmallDisk;
 import io.raftqueue.server.secrets.Trust;
+import io.raftqueue.simulation.SmallDisk;
 import io.raftqueue.simulation.TestAuthority;
 import io.raftqueue.system.capacity.probe.Probe;
 import io.raftqueue.system.harness.NodeProcess;

@@ -1,8 +1,8 @@
 package io.raftqueue.system.chaos;
 
 import io.raftqueue.simulation.ChildJvm;
+import io.raftqueue.simulation.SystemCommand;
 import io.raftqueue.system.chaos.Cluster.NotRecoveredException;
-import io.raftqueue.system.faults.Command;
 import io.raftqueue.system.faults.NetworkLab;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -140,7 +140,7 @@ final class IdleMembers {
     private static long heap(NodeSlot slot) throws IOException {
         String jcmd = ChildJvm.tool("jcmd");
         String histogram =
-                Command.run(List.of(jcmd, Long.toString(slot.process().pid()), "GC.class_histogram"));
+                SystemCommand.run(List.of(jcmd, Long.toString(slot.process().pid()), "GC.class_histogram"));
         String total = histogram
                 .lines()
                 .filter(line -> line.startsWith("Total"))

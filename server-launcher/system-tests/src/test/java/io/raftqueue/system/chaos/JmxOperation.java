@@ -3,7 +3,7 @@ package io.raftqueue.system.chaos;
 import com.sun.tools.attach.AttachNotSupportedException;
 import com.sun.tools.attach.VirtualMachine;
 import io.raftqueue.simulation.ChildJvm;
-import io.raftqueue.system.faults.Command;
+import io.raftqueue.simulation.SystemCommand;
 import io.raftqueue.system.faults.NetworkLab;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -33,7 +33,7 @@ public final class JmxOperation {
                 slot.id(),
                 operation));
         command.addAll(List.of(arguments));
-        Command.run(command);
+        SystemCommand.run(command);
         return true;
     }
 

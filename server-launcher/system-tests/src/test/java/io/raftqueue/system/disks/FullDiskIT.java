@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.raftqueue.internal.engine.log.LogInspector;
 import io.raftqueue.server.client.NodeClient.Response;
 import io.raftqueue.simulation.Prerequisites;
-import io.raftqueue.system.faults.LoopDisk;
+import io.raftqueue.simulation.SmallDisk;
 import io.raftqueue.system.harness.NodeProcess;
 import io.raftqueue.system.harness.Processes;
 import io.raftqueue.system.harness.ThreeNodeCluster;
@@ -42,7 +42,7 @@ class FullDiskIT {
     @RegisterExtension
     final Processes processes = new Processes();
 
-    private final List<LoopDisk> disks = new ArrayList<>();
+    private final List<SmallDisk> disks = new ArrayList<>();
     private ThreeNodeCluster cluster;
     private CheckedClients clients;
 
@@ -56,11 +56,12 @@ class FullDiskIT {
     }
 
     private void startCluster() throws Exception {
-        Prerequisites.require(LoopDisk.isAvailable(), "root, loop devices and python3");
+        Prerequisites.require(SmallDisk.canLosePower(), "root, loop devices and python3");
         cluster = new ThreeNodeCluster(processes);
         for (int node = 0; node < 3; node++) {
             Path image = processes.directory().resolve(ThreeNodeCluster.id(node) + ".img");
-            disks.add(processes.register(LoopDisk.mount(image, cluster.directory(node), MEGABYTES)));
+            disks.add(processes.register(
+                    SmallDisk.mount(SmallDisk.Kind.EXT4, image, cluster.directory(node), MEGABYTES)));
         }
         cluster.startAll();
         clients = processes.register(CheckedClients.start(cluster, 2, 20));
@@ -74,7 +75,7 @@ class FullDiskIT {
 
     private void fill(List<Integer> nodes, Level level) throws IOException {
         for (int node : nodes) {
-            LoopDisk disk = disks.get(node);
+            SmallDisk disk = disks.get(node);
             long watermark = disk.totalBytes() / 20;
             disk.fillUpTo(level == Level.LAST_BLOCK ? 0 : watermark - (1 << 20));
             assertThat(disk.usableBytes())
@@ -220,7 +221,7 @@ class FullDiskIT {
 
         awaitRejections();
         clients.drain(1);
-        for (LoopDisk disk : disks) {
+        for (SmallDisk disk : disks) {
             disk.free();
         }
         finish();

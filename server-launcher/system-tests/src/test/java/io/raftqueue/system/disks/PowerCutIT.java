@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.simulation.Prerequisites;
-import io.raftqueue.system.faults.LoopDisk;
+import io.raftqueue.simulation.SmallDisk;
 import io.raftqueue.system.harness.NodeProcess;
 import io.raftqueue.system.harness.Processes;
 import io.raftqueue.system.harness.ThreeNodeCluster;
@@ -40,16 +40,17 @@ class PowerCutIT {
     @RegisterExtension
     final Processes processes = new Processes();
 
-    private final List<LoopDisk> disks = new ArrayList<>();
+    private final List<SmallDisk> disks = new ArrayList<>();
     private final Random random = new Random(SEED);
 
     @Test
     void everyNodeStartsAndNothingAcknowledgedIsLost() throws Exception {
-        Prerequisites.require(LoopDisk.isAvailable(), "root, loop devices and python3");
+        Prerequisites.require(SmallDisk.canLosePower(), "root, loop devices and python3");
         var cluster = new ThreeNodeCluster(processes);
         for (int node = 0; node < 3; node++) {
             Path image = processes.directory().resolve(ThreeNodeCluster.id(node) + ".img");
-            disks.add(processes.register(LoopDisk.mount(image, cluster.directory(node), MEGABYTES)));
+            disks.add(processes.register(
+                    SmallDisk.mount(SmallDisk.Kind.EXT4, image, cluster.directory(node), MEGABYTES)));
         }
         cluster.startAll();
         var clients = CheckedClients.start(cluster, 3, 5);
@@ -115,7 +116,7 @@ class PowerCutIT {
 
     /** Cuts the disks at the same instant. The processes may run a moment longer and see the errors. */
     private void cut(ThreeNodeCluster cluster, List<Integer> victims) throws IOException, InterruptedException {
-        LoopDisk.cut(victims.stream().map(disks::get).toList());
+        SmallDisk.cut(victims.stream().map(disks::get).toList());
         pause(random.nextBoolean() ? 0 : random.nextInt(300));
         for (int victim : victims) {
             cluster.node(victim).kill();

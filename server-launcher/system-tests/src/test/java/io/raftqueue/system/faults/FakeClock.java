@@ -1,5 +1,6 @@
 package io.raftqueue.system.faults;
 
+import io.raftqueue.simulation.SystemCommand;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteOrder;
@@ -56,7 +57,7 @@ public final class FakeClock {
         Path unfinished = Files.createTempFile(library.getParent(), "fake-clock", ".so");
         try (InputStream resource = FakeClock.class.getResourceAsStream("fake-clock.c")) {
             Files.write(source, resource.readAllBytes());
-            Command.run(
+            SystemCommand.run(
                     List.of("cc", "-shared", "-fPIC", "-O2", "-o", unfinished.toString(), source.toString(), "-ldl"));
             Files.move(unfinished, library);
         } finally {

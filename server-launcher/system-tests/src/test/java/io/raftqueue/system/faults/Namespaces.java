@@ -1,5 +1,6 @@
 package io.raftqueue.system.faults;
 
+import io.raftqueue.simulation.SystemCommand;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -44,11 +45,11 @@ final class Namespaces {
     }
 
     private void build() throws IOException {
-        Command.run(List.of("ip", "netns", "add", hub()));
+        SystemCommand.run(List.of("ip", "netns", "add", hub()));
         var batch = new StringBuilder("link set lo up\nlink add name bridge type bridge\nlink set bridge up\n");
         batch.append("address add ").append(hubHost()).append("/24 dev bridge\n");
         for (int node = 0; node < nodes; node++) {
-            Command.run(List.of("ip", "netns", "add", of(node)));
+            SystemCommand.run(List.of("ip", "netns", "add", of(node)));
             batch.append("link add name port%d type veth peer name eth0 netns %s\n".formatted(node, of(node)));
             batch.append("link set port%d master bridge up\n".formatted(node));
         }
@@ -89,7 +90,7 @@ final class Namespaces {
     }
 
     private static void in(String namespace, String commands) throws IOException {
-        Command.run(List.of("ip", "-n", namespace, "-batch", "-"), commands);
+        SystemCommand.run(List.of("ip", "-n", namespace, "-batch", "-"), commands);
     }
 
     /**
@@ -126,17 +127,17 @@ final class Namespaces {
     private static void remove(String prefix) throws IOException {
         for (String namespace : names()) {
             if (namespace.equals(prefix) || namespace.startsWith(prefix + "-")) {
-                Command.run(List.of("ip", "netns", "pids", namespace))
+                SystemCommand.run(List.of("ip", "netns", "pids", namespace))
                         .lines()
                         .forEach(
                                 pid -> ProcessHandle.of(Long.parseLong(pid)).ifPresent(ProcessHandle::destroyForcibly));
-                Command.run(List.of("ip", "netns", "delete", namespace));
+                SystemCommand.run(List.of("ip", "netns", "delete", namespace));
             }
         }
     }
 
     private static List<String> names() throws IOException {
-        return Command.run(List.of("ip", "netns", "list"))
+        return SystemCommand.run(List.of("ip", "netns", "list"))
                 .lines()
                 .map(line -> line.split(" ", 2)[0])
                 .toList();

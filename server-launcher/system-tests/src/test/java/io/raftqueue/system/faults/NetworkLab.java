@@ -129,12 +129,6 @@ public final class NetworkLab implements AutoCloseable {
         apply(n -> n.cut(from, List.of(to)));
     }
 
-    /** Drops packets between two nodes in both directions. */
-    public void cutBoth(int one, int other) {
-        cut(one, other);
-        cut(other, one);
-    }
-
     /** Partitions this node from all others. Clients in the hub still reach it. */
     public void isolate(int node) {
         apply(n -> {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.simulation.Prerequisites;
+import io.raftqueue.simulation.SystemCommand;
 import io.raftqueue.system.harness.Launch;
 import io.raftqueue.system.harness.NodeProcess;
 import java.io.IOException;
@@ -122,17 +123,17 @@ class NetworkLabIT {
     void nothingStaysBehindEvenIfProcessesStillRun() throws Exception {
         var lab = NetworkLab.open(3);
         Prerequisites.require(lab.canCut(), lab.describe());
-        String before = Command.run(List.of("ip", "link"));
+        String before = SystemCommand.run(List.of("ip", "link"));
         start(lab);
         String name = lab.prefix(0).get(3);
-        assertThat(Command.run(List.of("ip", "link")))
+        assertThat(SystemCommand.run(List.of("ip", "link")))
                 .as("links of this machine")
                 .isEqualTo(before);
-        assertThat(Command.run(List.of("ip", "netns"))).contains(name);
+        assertThat(SystemCommand.run(List.of("ip", "netns"))).contains(name);
 
         lab.close();
 
-        assertThat(Command.run(List.of("ip", "netns"))).doesNotContain(name);
+        assertThat(SystemCommand.run(List.of("ip", "netns"))).doesNotContain(name);
         await("its processes exit")
                 .atMost(NodeProcess.TIMEOUT)
                 .until(() -> nodes.stream().noneMatch(NodeProcess::isAlive));

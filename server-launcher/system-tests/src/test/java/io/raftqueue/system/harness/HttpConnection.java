@@ -1,13 +1,11 @@
 package io.raftqueue.system.harness;
 
-import java.io.BufferedInputStream;
+import io.raftqueue.http.RawHttp;
 import java.io.EOFException;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
-import java.util.Locale;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -20,8 +18,7 @@ public final class HttpConnection implements AutoCloseable {
 
     private final String address;
     private final Optional<Secrets.ClientCredentials> secrets = Secrets.clientCredentials();
-    private @Nullable Socket socket;
-    private @Nullable InputStream in;
+    private @Nullable RawHttp http;
 
     public HttpConnection(String address) {
         this.address = address;
@@ -45,8 +42,7 @@ public final class HttpConnection implements AutoCloseable {
     public Response exchange(String method, String path, String body, int timeoutMillis) throws IOException {
         boolean complete = false;
         try {
-            send(method, path, body).setSoTimeout(timeoutMillis);
-            Response response = read();
+            Response response = read(send(method, path, body), timeoutMillis);
             complete = true;
             return response;
         } finally {
@@ -59,10 +55,9 @@ public final class HttpConnection implements AutoCloseable {
     /** Sends the request, half-closes the connection, and then reads the response. */
     public Response exchangeHalfClosed(String method, String path, int timeoutMillis) throws IOException {
         try {
-            Socket connected = send(method, path, "");
-            connected.shutdownOutput();
-            connected.setSoTimeout(timeoutMillis);
-            return read();
+            RawHttp connected = send(method, path, "");
+            connected.socket.shutdownOutput();
+            return read(connected, timeoutMillis);
         } finally {
             close();
         }
@@ -77,21 +72,18 @@ public final class HttpConnection implements AutoCloseable {
         }
     }
 
-    private Socket send(String method, String path, String body) throws IOException {
-        Socket connected = connected();
+    private RawHttp send(String method, String path, String body) throws IOException {
+        RawHttp connected = connected();
         byte[] bytes = body.getBytes(StandardCharsets.UTF_8);
         String head = method + " " + path + " HTTP/1.1\r\nHost: " + address + "\r\n"
                 + secrets.map(Secrets.ClientCredentials::header).orElse("") + "Content-Length: " + bytes.length
                 + "\r\n\r\n";
-        byte[] request = new byte[head.length() + bytes.length];
-        System.arraycopy(head.getBytes(StandardCharsets.US_ASCII), 0, request, 0, head.length());
-        System.arraycopy(bytes, 0, request, head.length(), bytes.length);
-        connected.getOutputStream().write(request);
+        connected.write((head + body).getBytes(StandardCharsets.UTF_8));
         return connected;
     }
 
-    private Socket connected() throws NotConnectedException {
-        Socket existing = socket;
+    private RawHttp connected() throws NotConnectedException {
+        RawHttp existing = http;
         if (existing != null) {
             return existing;
         }
@@ -105,9 +97,8 @@ public final class HttpConnection implements AutoCloseable {
             if (secrets.isPresent()) {
                 fresh = secrets.get().wrap(fresh, address);
             }
-            in = new BufferedInputStream(fresh.getInputStream());
-            socket = fresh;
-            return fresh;
+            http = new RawHttp(fresh);
+            return http;
         } catch (IOException e) {
             try {
                 fresh.close();
@@ -118,57 +109,28 @@ public final class HttpConnection implements AutoCloseable {
         }
     }
 
-    private Response read() throws IOException {
-        int status = Integer.parseInt(line().split(" ", 3)[1]);
-        int length = 0;
-        boolean closing = false;
-        for (String header = line(); !header.isEmpty(); header = line()) {
-            String lower = header.toLowerCase(Locale.ROOT);
-            if (lower.startsWith("content-length:")) {
-                length = Integer.parseInt(lower.substring(15).strip());
-            } else if (lower.startsWith("transfer-encoding:")) {
-                throw new IOException("chunked responses are not supported: " + header);
-            } else if (lower.startsWith("connection:") && lower.contains("close")) {
-                closing = true;
-            }
+    private Response read(RawHttp connected, int timeoutMillis) throws IOException {
+        connected.socket.setSoTimeout(timeoutMillis);
+        RawHttp.RawResponse response = connected.read();
+        if (response == null) {
+            throw new EOFException("connection closed before the response");
         }
-        byte[] body = stream().readNBytes(length);
-        if (body.length < length) {
-            throw new EOFException("response truncated after " + body.length + " of " + length + " bytes");
+        String length = response.header("Content-Length");
+        if (length == null
+                ? response.header("Transfer-Encoding") != null
+                : response.body().length < Integer.parseInt(length)) {
+            throw new IOException("the response is chunked or truncated: " + response.head());
         }
-        if (closing) {
+        if ("close".equalsIgnoreCase(response.header("Connection"))) {
             close();
         }
-        return new Response(status, new String(body, StandardCharsets.UTF_8));
-    }
-
-    private InputStream stream() throws IOException {
-        InputStream stream = in;
-        if (stream == null) {
-            throw new IOException("closed");
-        }
-        return stream;
-    }
-
-    private String line() throws IOException {
-        var line = new StringBuilder();
-        InputStream stream = stream();
-        for (int b = stream.read(); b != '\n'; b = stream.read()) {
-            if (b < 0) {
-                throw new EOFException("connection closed before the response");
-            }
-            if (b != '\r') {
-                line.append((char) b);
-            }
-        }
-        return line.toString();
+        return new Response(response.status(), response.text());
     }
 
     @Override
     public void close() throws IOException {
-        Socket closing = socket;
-        socket = null;
-        in = null;
+        RawHttp closing = http;
+        http = null;
         if (closing != null) {
             closing.close();
         }

@@ -1,12 +1,13 @@
-package io.raftqueue.system.faults;
+package io.raftqueue.simulation;
 
+import static io.raftqueue.simulation.SystemCommand.run;
 import static org.awaitility.Awaitility.await;
 
 import java.io.Closeable;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -17,11 +18,26 @@ import java.util.List;
 import org.awaitility.core.ConditionTimeoutException;
 
 /**
- * An ext4 file system in a file, mounted through a loop device, that can be filled up or lose power. Requires root,
- * loop devices and python3; see {@link #isAvailable()}. It is unmounted and removed by {@link #close()}, or at JVM
- * shutdown.
+ * A small file system that can be filled up, and with ext4 also lose power. Needs root, and for all but tmpfs a loop device. It is
+ * unmounted and removed by {@link #close()}, or at JVM shutdown.
  */
-public final class LoopDisk implements Closeable {
+public final class SmallDisk implements Closeable {
+    public enum Kind {
+        /** Reserves no blocks for root, so that all free space is available to the node. */
+        EXT4("mkfs.ext4", "-q", "-F", "-m", "0"),
+        /** Shares blocks between a file and its copy. */
+        XFS("mkfs.xfs", "-q", "-f", "-m", "reflink=1"),
+        /** Copy-on-write: writes every block to a new location. */
+        BTRFS("mkfs.btrfs", "-q", "-f"),
+        TMPFS();
+
+        private final List<String> mkfsCommand;
+
+        Kind(String... mkfsCommand) {
+            this.mkfsCommand = List.of(mkfsCommand);
+        }
+    }
+
     /** EXT4_IOC_SHUTDOWN with NOLOGFLUSH discards everything not yet on the device, including the journal. */
     private static final String SHUT_DOWN = """
         import fcntl, os, struct, sys
@@ -37,18 +53,18 @@ public final class LoopDisk implements Closeable {
     private final Thread atExit = new Thread(this::unmountAtExit);
     private boolean mounted;
 
-    private LoopDisk(Path image, Path mountPoint) {
+    private SmallDisk(Path image, Path mountPoint) {
         this.image = image;
         this.mountPoint = mountPoint;
     }
 
-    /** Whether this machine supports loop disks, tested by cutting and remounting a scratch disk. */
-    public static boolean isAvailable() throws IOException {
+    /** Whether this machine supports power cuts, which also need python3, tested on a scratch disk. */
+    public static boolean canLosePower() throws IOException {
         if (!"root".equals(System.getProperty("user.name")) || !Files.exists(Path.of("/dev/loop-control"))) {
             return false;
         }
         Path scratch = Files.createTempDirectory("loop-disk-");
-        try (LoopDisk disk = mount(scratch.resolve("image"), scratch.resolve("mounted"), 8)) {
+        try (SmallDisk disk = mount(Kind.EXT4, scratch.resolve("image"), scratch.resolve("mounted"), 8)) {
             cut(List.of(disk));
             disk.unmount();
             disk.mount();
@@ -61,28 +77,43 @@ public final class LoopDisk implements Closeable {
         }
     }
 
+    /** Creates a disk in the directory. If this machine cannot, the test lacks a {@linkplain Prerequisites prerequisite}. */
+    public static SmallDisk mountOrSkip(Kind kind, Path directory, int megabytes) {
+        try {
+            return mount(kind, directory.resolve("image"), directory.resolve("mounted"), megabytes);
+        } catch (IOException e) {
+            return Prerequisites.missing("a mounted " + kind + " file system (" + e.getMessage() + ")");
+        }
+    }
+
     /**
      * Creates and mounts a disk.
      *
      * @param image the sparse file to create
      * @param mountPoint a directory, created if it does not exist
      */
-    public static LoopDisk mount(Path image, Path mountPoint, int megabytes) throws IOException {
-        LoopDisk disk = new LoopDisk(image.toAbsolutePath(), mountPoint.toAbsolutePath());
+    public static SmallDisk mount(Kind kind, Path image, Path mountPoint, int megabytes) throws IOException {
+        SmallDisk disk = new SmallDisk(image.toAbsolutePath(), mountPoint.toAbsolutePath());
         Files.createDirectories(disk.mountPoint);
-        run("truncate", "-s", megabytes + "M", disk.image.toString());
-        // Reserve no blocks for root, so that all free space is available to the node.
-        run("mkfs.ext4", "-q", "-F", "-m", "0", disk.image.toString());
+        if (kind == Kind.TMPFS) {
+            run("mount", "-t", "tmpfs", "-o", "size=" + megabytes + "m", "tmpfs", disk.mountPoint.toString());
+            disk.mounted = true;
+        } else {
+            run("truncate", "-s", megabytes + "M", disk.image.toString());
+            var mkfs = new ArrayList<>(kind.mkfsCommand);
+            mkfs.add(disk.image.toString());
+            run(mkfs);
+            disk.mount();
+        }
         Runtime.getRuntime().addShutdownHook(disk.atExit);
-        disk.mount();
         return disk;
     }
 
     /** Cuts the power of all disks at once. From then on every write and fsync fails. */
-    public static void cut(List<LoopDisk> disks) throws IOException {
+    public static void cut(List<SmallDisk> disks) throws IOException {
         var command = new ArrayList<>(List.of("python3", "-c", SHUT_DOWN));
         disks.forEach(disk -> command.add(disk.mountPoint.toString()));
-        run(command.toArray(String[]::new));
+        run(command);
     }
 
     public Path mountPoint() {
@@ -130,9 +161,35 @@ public final class LoopDisk implements Closeable {
         }
     }
 
-    /** Releases the space that {@link #fillUpTo} took. */
+    /** Writes until no block is free. Slower than {@link #fillUpTo}, but also works where the free space is an estimate. */
+    public void fill() throws IOException {
+        for (int size = 1 << 20; size >= 4096; size /= 16) {
+            write(mountPoint.resolve(BALLAST + size), size);
+            run("sync", "-f", mountPoint.toString());
+            write(mountPoint.resolve(BALLAST + "-synced" + size), size);
+        }
+    }
+
+    private static void write(Path file, int size) throws IOException {
+        byte[] bytes = new byte[size];
+        new java.util.Random(size).nextBytes(bytes);
+        try (OutputStream out = Files.newOutputStream(file)) {
+            while (true) {
+                out.write(bytes);
+            }
+        } catch (IOException full) {
+            return;
+        }
+    }
+
+    /** Releases the space that {@link #fill} and {@link #fillUpTo} took. */
     public void free() throws IOException {
-        Files.deleteIfExists(mountPoint.resolve(BALLAST));
+        try (var files = Files.newDirectoryStream(mountPoint, BALLAST + "*")) {
+            for (Path file : files) {
+                Files.delete(file);
+            }
+        }
+        run("sync", "-f", mountPoint.toString());
     }
 
     public synchronized void mount() throws IOException {
@@ -183,21 +240,6 @@ public final class LoopDisk implements Closeable {
             Files.deleteIfExists(image);
         } catch (IOException e) {
             System.err.println("left behind: " + mountPoint + ", " + image + ": " + e.getMessage());
-        }
-    }
-
-    /** Runs the command and returns its output. */
-    private static String run(String... command) throws IOException {
-        Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        try {
-            if (process.waitFor() != 0) {
-                throw new IOException(String.join(" ", command) + ": " + output.strip());
-            }
-            return output;
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IOException("interrupted in " + command[0], e);
         }
     }
 }

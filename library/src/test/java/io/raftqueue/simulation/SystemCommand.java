@@ -1,12 +1,16 @@
-package io.raftqueue.system.faults;
+package io.raftqueue.simulation;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /** Runs a short system command to completion. */
-public final class Command {
-    private Command() {}
+public final class SystemCommand {
+    private SystemCommand() {}
+
+    public static String run(String... command) throws IOException {
+        return run(List.of(command));
+    }
 
     public static String run(List<String> command) throws IOException {
         return run(command, "");
