@@ -82,6 +82,7 @@
               <includes>
                 <include>**/*.class</include>
                 <include>META-INF/services/**</include>
+                <include>io/raftqueue/released/Releases.txt</include>
               </includes>
               <excludes>
                 <exclude>**/*Test.class</exclude>
