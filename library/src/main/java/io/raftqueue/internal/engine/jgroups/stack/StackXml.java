@@ -120,7 +120,7 @@ public record StackXml(String location) implements StackSource {
             properties.put(BIND_ADDRESS, InetAddress.getLoopbackAddress().getHostAddress());
             properties.put(BIND_PORT, String.valueOf(endpoint.bind().port()));
         } else {
-            SynchronizedBundler.replaceStock(properties);
+            PerDestinationBundler.replaceStock(properties);
             defaultToEndpoint(properties, endpoint);
             defaultToTransport(xml.getProtocolStack(), properties.getOrDefault(BIND_ADDRESS, ANY_ADDRESS));
         }

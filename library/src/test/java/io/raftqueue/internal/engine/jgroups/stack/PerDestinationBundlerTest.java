@@ -13,11 +13,13 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
+import javax.management.MBeanAttributeInfo;
 import org.jgroups.Address;
 import org.jgroups.BytesMessage;
 import org.jgroups.JChannel;
 import org.jgroups.Message;
 import org.jgroups.conf.ClassConfigurator;
+import org.jgroups.jmx.ResourceDMBean;
 import org.jgroups.protocols.Bundler;
 import org.jgroups.protocols.TCP;
 import org.jgroups.util.AsciiString;
@@ -25,15 +27,28 @@ import org.jgroups.util.DefaultThreadFactory;
 import org.jgroups.util.UUID;
 import org.junit.jupiter.api.Test;
 
-final class SynchronizedBundlerTest {
+final class PerDestinationBundlerTest {
     private final PausingAddress member = new PausingAddress();
     private final RecordingTransport transport = new RecordingTransport();
 
+    private static JChannel openTemplate() {
+        var address = new HostPort("127.0.0.1", FreePorts.one());
+        return new StackXml("io/raftqueue/jgroups/tcp.xml").open("node", new PeerEndpoint(address, address, 1, null));
+    }
+
+    @Test
+    void keepsTheNamesOfTheStockAttributes() {
+        try (JChannel channel = openTemplate()) {
+            var bean = new ResourceDMBean(channel.getProtocolStack().getTransport());
+            assertThat(bean.getMBeanInfo().getAttributes())
+                    .extracting(MBeanAttributeInfo::getName)
+                    .contains("per_destination_bundler.total_msgs_sent");
+        }
+    }
+
     @Test
     void sendsConcurrentFirstMessagesToAMember() throws Exception {
-        var address = new HostPort("127.0.0.1", FreePorts.one());
-        var endpoint = new PeerEndpoint(address, address, 1, null);
-        try (JChannel channel = new StackXml("io/raftqueue/jgroups/tcp.xml").open("node", endpoint)) {
+        try (JChannel channel = openTemplate()) {
             Bundler bundler = channel.getProtocolStack().getTransport().getBundler();
             bundler.init(transport);
             bundler.start();
