@@ -88,7 +88,7 @@ jobs:
           name: ci-${{ env.PART }}-${{ github.run_attempt }}
           path: target/ci
 
-  # The README's two commands. Tests that need Linux are skipped.
+  # The README's two commands, with the system tests that have no tag. Tests that need Linux are skipped.
   other-systems:
     if: ${{ inputs.tier != 'all' }}
     strategy:
@@ -112,4 +112,4 @@ jobs:
       - name: Run the demo
         run: server-launcher/queue${{ runner.os == 'Windows' && '.cmd' || '' }} demo --once
       - name: Test
-        run: mvn -B -ntp --fail-at-end verify
+        run: mvn -B -ntp --fail-at-end -Psystem-tests verify

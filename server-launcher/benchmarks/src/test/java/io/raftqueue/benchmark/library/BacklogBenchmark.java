@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
  * one with an empty queue and one with a backlog. In each round both send and then both take, so the first takes its
  * newest messages and the second its oldest.
  *
- * <pre>mvn -pl library test -Dtest=BacklogBenchmark -Dgroups=benchmark -DexcludedGroups=none -Dbacklog.messages=10000000</pre>
+ * <pre>.ci/test BacklogBenchmark -Dbacklog.messages=10000000</pre>
  */
 @Tag("benchmark")
 final class BacklogBenchmark {

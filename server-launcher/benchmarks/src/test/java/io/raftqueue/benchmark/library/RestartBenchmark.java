@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Kills a 512 MB JVM that holds a long backlog, and measures the time from restart until the first send completes and
  * the oldest message is taken. Drops the page cache first if permitted (root on Linux).
  *
- * <pre>mvn -pl library test -Dtest=RestartBenchmark -Dgroups=benchmark -DexcludedGroups=none \
+ * <pre>.ci/test RestartBenchmark \
  *     -Dbacklog.messages=10000000 -Dbacklog.bytes=1024 -Dbacklog.nodes=1</pre>
  */
 @Tag("benchmark")

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Compares 100-byte sends through the leader, each durable on a majority, with plain jgroups-raft and an empty state
  * machine. Both run as three nodes in this JVM, in alternating rounds.
  *
- * <pre>mvn -pl library test -Dtest=SendBenchmark -Dgroups=benchmark -DexcludedGroups=none</pre>
+ * <pre>.ci/test SendBenchmark</pre>
  */
 @Tag("benchmark")
 final class SendBenchmark {

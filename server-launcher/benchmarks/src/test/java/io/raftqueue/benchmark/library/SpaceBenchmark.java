@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
  * 100-byte messages queued; after they are taken; and with one message left in another queue while a million more pass
  * through.
  *
- * <pre>mvn -pl library test -Dtest=SpaceBenchmark -Dgroups=benchmark -DexcludedGroups=none</pre>
+ * <pre>.ci/test SpaceBenchmark</pre>
  */
 @Tag("benchmark")
 final class SpaceBenchmark {
