@@ -17,8 +17,10 @@ import io.undertow.util.Headers;
 import io.undertow.util.HttpString;
 import io.undertow.util.SameThreadExecutor;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /** The root handler: wraps each exchange in a {@link Call} and routes it. Never blocks. */
@@ -57,12 +59,7 @@ record Router(Routes routes, InFlightRequests inFlight, CsrfFilter csrfFilter, A
                     + "): retry, or use another node"));
             return;
         }
-        exchange.addExchangeCompleteListener((completed, next) -> {
-            call.onComplete();
-            inFlight.leave(call);
-            accessControl.onComplete(call);
-            next.proceed();
-        });
+        releaseOnCompletion(exchange, call);
         accessControl.authenticate(call, signature);
         Route route;
         try {
@@ -86,6 +83,21 @@ record Router(Routes routes, InFlightRequests inFlight, CsrfFilter csrfFilter, A
         Call.Handler handler = route.handler();
         int limit = call.principal().isUnauthenticated() ? Routes.UNAUTHENTICATED_BODY_BYTES : route.bodyLimit();
         call.run(limit, readyCall -> runHandler(handler, readyCall));
+    }
+
+    /**
+     * The listener then forgets the call with its body and its response, which no account covers any longer. If the next request
+     * is pipelined, Undertow keeps this exchange and its listeners until the next response.
+     */
+    private void releaseOnCompletion(HttpServerExchange exchange, Call call) {
+        var open = new AtomicReference<>(call);
+        exchange.addExchangeCompleteListener((completed, next) -> {
+            Call ended = Objects.requireNonNull(open.getAndSet(null));
+            ended.onComplete();
+            inFlight.leave(ended);
+            accessControl.onComplete(ended);
+            next.proceed();
+        });
     }
 
     /** Charges the request to its connection until it ends, even if it is rejected, and returns that account. */
