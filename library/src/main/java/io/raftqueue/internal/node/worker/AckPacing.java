@@ -27,17 +27,17 @@ final class AckPacing {
     }
 
     /** @param full whether it had all the requested messages */
-    void onResponse(boolean full, long now) {
+    void onResponse(boolean full, int concurrency, long now) {
         if (!full && sizing.leasesBehindAcks()) {
             leaseHold.setNoLaterThan(now + prefetch.roundTripNanos() / 2);
-        } else if (full && prefetch.isDisabled() && prefetch.isNetworkBound()) {
+        } else if (full && concurrency > 1 && prefetch.isDisabled() && prefetch.isNetworkBound()) {
             leaseHold.setNoLaterThan(now + Math.min(MAX_BACKLOG_HOLD_NANOS, prefetch.roundTripNanos() / 2));
         }
     }
 
-    /** @param expectsAcks whether the worker is active, and has messages for handlers */
-    void update(boolean expectsAcks, long now) {
-        if (!expectsAcks || leaseHold.remaining(now) <= 0) {
+    /** @param expectsAcksSoon whether the worker is active, and has messages for handlers other than long jobs */
+    void update(boolean expectsAcksSoon, long now) {
+        if (!expectsAcksSoon || leaseHold.remaining(now) <= 0) {
             leaseHold.clear();
         }
     }

@@ -321,7 +321,7 @@ final class WorkerMachine<M extends HeldMessage> {
             prefetch.onLeaseFromBacklog(now - request.requestedAt);
         }
         sizing.onResponse(full, blockedBacklog && messages.stream().anyMatch(HeldMessage::hasGroup));
-        acks.onResponse(full, now);
+        acks.onResponse(full, concurrency, now);
         prefetch.onLimits(maxDeliveries, maxPrefetchBytes);
         if (request.state != LeaseRequest.State.WANTED) {
             settlements.release(messages, now);
@@ -629,7 +629,9 @@ final class WorkerMachine<M extends HeldMessage> {
             shedding = false;
         }
         suspects.update(now);
-        acks.update(expectsAcks(), now);
+        if (acks.holdsRequests()) {
+            acks.update(expectsAcksSoon(now), now);
+        }
         if (state == State.ACTIVE) {
             requestThread(now); // first, because a message is waiting for it
             requestMessages(now);
@@ -656,6 +658,14 @@ final class WorkerMachine<M extends HeldMessage> {
 
     private boolean expectsAcks() {
         return state == State.ACTIVE && hasWork();
+    }
+
+    /** A handler that has already taken far longer than the usual one is not about to finish. */
+    private boolean expectsAcksSoon(long now) {
+        return state == State.ACTIVE
+                && (buffer.size() > 0
+                        || !tasks.running().stream()
+                                .allMatch(task -> prefetch.isOutlier(now - task.invocation().startedAt)));
     }
 
     private boolean hasWork() {
