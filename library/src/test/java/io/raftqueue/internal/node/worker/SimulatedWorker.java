@@ -101,6 +101,7 @@ final class SimulatedWorker {
     int cancellations;
     int ackCommands;
     int released;
+    int wakeUps;
     boolean crashed;
     boolean drained;
     boolean terminated;
@@ -325,6 +326,7 @@ final class SimulatedWorker {
         } else if (effect instanceof Effect.Extend<Leased> extend) {
             extend(extend.messages(), extend.nanos());
         } else if (effect instanceof Effect.Wake<Leased> wake) {
+            wakeUps++;
             queue.after(wake.delayNanos(), () -> report(machine::tick));
         } else if (effect instanceof Effect.Overdue<Leased> overdue) {
             overdue.invocation().messages.forEach(each -> overdueIds.add(each.id()));
