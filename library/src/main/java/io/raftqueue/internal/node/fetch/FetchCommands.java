@@ -5,6 +5,7 @@ import io.raftqueue.internal.model.backend.HeaderSizes;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.ReplicatedQueueStats;
 import io.raftqueue.internal.model.command.Result;
+import io.raftqueue.internal.model.protocol.CommandChecks;
 import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.node.fetch.Fetches.Fetch;
 import java.util.ArrayList;
@@ -103,7 +104,9 @@ final class FetchCommands {
         fetch.bytes = bytes + headerBytes;
         fetch.messages =
                 bounded || bytes >= availableBytes ? requested : (int) Math.min(requested, bytes / singleMessageBytes);
-        long limit = bounded && fetch.messages > 1 ? bytes : 0;
+        // A server rejects a higher limit, and returns a first message that exceeds this one anyway.
+        long allowedBytes = consumers.client == null ? bytes : Math.min(bytes, CommandChecks.MAX_FETCH_BYTES);
+        long limit = bounded && fetch.messages > 1 ? allowedBytes : 0;
         fetch.result = Calls.start(() -> consumers.backend.submit(
                 mode.command(queue, fetch.messages, fetch.callers.get(0).runLength, limit, consumers.backend),
                 fetch.deadline,
