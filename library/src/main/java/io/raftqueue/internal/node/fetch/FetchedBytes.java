@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The {@link UnsettledMessages} of workers count too, but only against a worker's fetch of large messages. So neither small
  * messages nor a handler's own {@code poll} wait for a handler. Such a fetch also leaves as much free as its queue already
- * holds, up to a quarter of the limit. Otherwise long jobs would stop the other queues, including those whose jobs they await.
+ * holds, up to a quarter of the limit or one message, whichever is more. Otherwise long jobs would stop the other queues,
+ * including those whose jobs they await.
  */
 public final class FetchedBytes {
     /** A message is large from this payload size on. */
@@ -58,7 +59,7 @@ public final class FetchedBytes {
      * @return the reserved bytes, or 0 if too little is free; {@code callers} is then notified when memory is released
      */
     synchronized long reserve(long min, long max, boolean large, long ownBytes, WaitingCallers callers) {
-        long forOthers = Math.min(ownBytes, limit / 4);
+        long forOthers = Math.min(ownBytes, Math.max(limit / 4, min));
         if (!fits(min + forOthers, large)) {
             var denied = new Denied(callers, min + forOthers, large, ++denials);
             Denied earlier = waiters.put(callers, denied);

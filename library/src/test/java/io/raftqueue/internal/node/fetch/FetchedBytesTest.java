@@ -20,6 +20,22 @@ class FetchedBytesTest {
         assertThat(memory.hasRoomForWaits()).isFalse();
     }
 
+    /** One of them is more than the quarter of the limit that a queue leaves free for smaller ones. */
+    @Test
+    void messagesOfOverAThirdOfTheLimitLeaveRoomForAnotherQueue() {
+        long max = LIMIT * 35 / 100;
+        long size = max - 1_000;
+        long held = 0;
+        while (memory.reserve(max, max, true, held, null) > 0) {
+            memory.hold(size);
+            memory.release(max);
+            held += size;
+        }
+
+        assertThat(held).isPositive();
+        assertThat(memory.reserve(max, max, true, 0, null)).isEqualTo(max);
+    }
+
     @Test
     void largeMessagesLeaveRoomForWaitsUpToHalfOfTheLimit() {
         memory.hold(LIMIT / 2 - 1);
