@@ -47,7 +47,11 @@ public final class ReplicaFacade {
     private final PublishedStatus status;
 
     public ReplicaFacade(Environment environment) {
-        this.core = new ReplicaCore(environment);
+        this(new ReplicaCore(environment));
+    }
+
+    ReplicaFacade(ReplicaCore core) {
+        this.core = core;
         this.status = new PublishedStatus(new CoreStatusSource(core));
     }
 

@@ -5,8 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.internal.engine.consensus.Member;
-import io.raftqueue.internal.engine.membership.Voters;
-import io.raftqueue.internal.engine.replica.status.PublishedStatus;
+import io.raftqueue.internal.engine.replica.runtime.Stay;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.MessageBody;
 import io.raftqueue.internal.model.command.Result;
@@ -16,10 +15,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
@@ -38,8 +35,8 @@ final class Fleet {
     private final List<CompletableFuture<Result>> sends = new ArrayList<>();
     private final int target;
     private final Begin begin;
-    private final Map<SimulatedMember, PublishedStatus> statuses = new HashMap<>();
-    private final Set<SimulatedMember> closing = new HashSet<>();
+    private final Map<SimulatedMember, ReplicaFacade> facades = new HashMap<>();
+    private final Map<SimulatedMember, Closing> closing = new HashMap<>();
     private long steps;
 
     /** Starts {@code target} instances. Without a list, the first one bootstraps the cluster, and the others join it. */
@@ -83,7 +80,7 @@ final class Fleet {
     void start(SimulatedMember member) {
         nodes.start(member);
         closing.remove(member);
-        statuses.put(member, new PublishedStatus(new CoreStatusSource(member.core)));
+        facades.put(member, new ReplicaFacade(member.core));
     }
 
     List<SimulatedMember> running() {
@@ -92,7 +89,7 @@ final class Fleet {
 
     /** Begins a graceful shutdown, which later steps complete. */
     void signal(SimulatedMember member) {
-        closing.add(member);
+        closing.computeIfAbsent(member, Closing::new);
         member.core.membership.voters().beginClosing(member.now());
     }
 
@@ -126,7 +123,7 @@ final class Fleet {
     }
 
     NodeStatus status(SimulatedMember member) {
-        return statuses.get(member).status();
+        return facades.get(member).status().status();
     }
 
     VoterStatus voterStatus(SimulatedMember member) {
@@ -181,9 +178,9 @@ final class Fleet {
         List<SimulatedMember> serving = new ArrayList<>();
         for (SimulatedMember member : nodes.members) {
             if (SimulatedNodes.isRunning(member)) {
-                statuses.get(member).publish(member.now(), false);
-                if (closing.contains(member)) {
-                    continueClosing(member);
+                facades.get(member).publishStatus(member.now(), false);
+                if (closing.containsKey(member)) {
+                    closing.get(member).step();
                 } else if (steps % STEPS_PER_SEND == 0 && status(member).ready()) {
                     serving.add(member);
                 }
@@ -204,10 +201,32 @@ final class Fleet {
         return result;
     }
 
-    private void continueClosing(SimulatedMember member) {
-        Voters voters = member.core.membership.voters();
-        if (!voters.isHandingOver(member.now()) && (member.core.session.idle() || scenario.leaderOrNull() == null)) {
-            kill(member);
+    /** A graceful shutdown: the real {@link Stay}, and then the wait for the calls in flight. */
+    private final class Closing implements Stay.RaftTasks {
+        private final SimulatedMember member;
+        private final Stay stay;
+        private boolean mayLeave;
+
+        Closing(SimulatedMember member) {
+            this.member = member;
+            this.stay = new Stay(member.name, facades.get(member), this, member::now);
+        }
+
+        void step() {
+            member.task(() -> mayLeave = mayLeave || stay.tryLeave());
+            if (mayLeave && (member.core.session.idle() || scenario.leaderOrNull() == null)) {
+                kill(member);
+            }
+        }
+
+        @Override
+        public void execute(Runnable task) {
+            task.run();
+        }
+
+        @Override
+        public boolean ask(BooleanSupplier over) {
+            return over.getAsBoolean();
         }
     }
 

@@ -123,7 +123,7 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
     private final ClusterEventLog eventLog;
     private final AtomicBoolean callsFailed = new AtomicBoolean();
     private final AtomicBoolean tearingDown = new AtomicBoolean();
-    private final Stay stay;
+    private final BlockingStay stay;
     private volatile Supplier<WorkerActivity> workers = () -> WorkerActivity.IDLE;
 
     RunningReplica(NodeOptions options, TransportChoice transport, Timing timing, HeapBudget heap, int voters) {
@@ -143,7 +143,7 @@ final class RunningReplica implements Replica, ReplicaEvents, HostNode {
         var callTimeouts = new CallTimeouts(core.calls(), this::describeNode, clock, deadlines, supervisor);
         this.timeouts = callTimeouts;
         callTimeouts.schedule();
-        this.stay = new Stay(id(), core, stack.raft, clock, deadlines);
+        this.stay = new BlockingStay(id(), core, stack.raft, clock, deadlines);
         awaitFirstStatus();
         this.eventLog = new ClusterEventLog(
                 id(), published::status, this::voterStatus, stack::connectionProblem, this::runMonitors, clock);
