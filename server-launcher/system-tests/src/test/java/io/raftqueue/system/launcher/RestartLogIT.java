@@ -18,6 +18,10 @@ class RestartLogIT {
     @Test
     void aGracefulRestartIsLoggedAsInformation() throws Exception {
         var cluster = new ThreeNodeCluster(processes).startAll().awaitFormed();
+        // A closing node tells only the members that it has contact with, and the followers may not have connected yet.
+        for (int node = 0; node < 3; node++) {
+            awaitContactWithAll(cluster.node(node));
+        }
 
         assertThat(cluster.node(2).terminate()).isZero();
         for (int peer = 0; peer < 2; peer++) {
@@ -27,6 +31,12 @@ class RestartLogIT {
         for (int peer = 0; peer < 2; peer++) {
             awaitStderr(cluster.node(peer), ".* INFO node0. has contact with node03 again");
         }
+    }
+
+    private static void awaitContactWithAll(NodeProcess node) {
+        await().atMost(NodeProcess.TIMEOUT)
+                .untilAsserted(() -> assertThat(node.get("/members").json().findValuesAsText("reachable"))
+                        .containsExactly("true", "true", "true"));
     }
 
     private static void awaitStderr(NodeProcess node, String regex) {
