@@ -34,10 +34,14 @@ final class StackRules {
 
     private StackRules() {}
 
+    static boolean usesRaftPort(Class<?> transport) {
+        return PortTransport.class.isAssignableFrom(transport);
+    }
+
     /** @param protocols from the transport up */
     static void checkProtocols(List<Class<?>> protocols, boolean tls) {
         Class<?> transport = protocols.get(0);
-        boolean raftPort = PortTransport.class.isAssignableFrom(transport);
+        boolean raftPort = usesRaftPort(transport);
         if (!TP.class.isAssignableFrom(transport)) {
             throw refusal("begins with " + transport.getSimpleName() + ": put a transport such as TCP first");
         }

@@ -60,8 +60,7 @@ public record StackXml(String location) implements StackSource {
 
     @Override
     public boolean usesGroup() {
-        return !PortTransport.class.isAssignableFrom(
-                classOf(read().getProtocolStack().get(0)));
+        return !StackRules.usesRaftPort(classOf(read().getProtocolStack().get(0)));
     }
 
     /** Whether other machines may reach this stack even if the Raft address is on loopback. */
@@ -115,7 +114,7 @@ public record StackXml(String location) implements StackSource {
         ProtocolConfiguration transport = xml.getProtocolStack().get(0);
         Map<String, String> properties = transport.getProperties();
         properties.putIfAbsent(DIAGNOSTICS, "false");
-        if (PortTransport.class.isAssignableFrom(classOf(transport))) {
+        if (StackRules.usesRaftPort(classOf(transport))) {
             // It binds the endpoint itself. Without a value, JGroups would search the interfaces.
             properties.put(BIND_ADDRESS, InetAddress.getLoopbackAddress().getHostAddress());
             properties.put(BIND_PORT, String.valueOf(endpoint.bind().port()));
