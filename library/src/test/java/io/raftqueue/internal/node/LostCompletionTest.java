@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 
 /** An OutOfMemoryError can drop the task that passes a call's result to its caller, who must not wait forever. */
 class LostCompletionTest {
-    private final OpenCalls calls = new OpenCalls("node01", new HeapBudget(1L << 40).share());
+    private final OpenCalls calls = new OpenCalls("node01", new HeapBudget(1L << 40).share(), () -> {});
     private final AtomicBoolean dropped = new AtomicBoolean();
 
     private CompletableFuture<?> loseCompletion(CompletableFuture<?> call) {

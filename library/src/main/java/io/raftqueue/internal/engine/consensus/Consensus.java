@@ -163,16 +163,12 @@ public final class Consensus {
         return server.leadership != null && server.leadership.proposals.awaitFlush();
     }
 
-    /** Appends the proposed entries and sends all messages that are due. Call it after each batch of inputs. */
-    public void flush(long now) {
-        flush(now, Long.MAX_VALUE);
-    }
-
     /**
-     * Like {@link #flush(long)}, but sends fewer messages while the leader is busy.
+     * Appends the proposed entries and sends all messages that are due. Call it after each batch of inputs.
      *
      * @param awaited the last proposal that a caller on a follower is waiting for. The commit of later entries is
-     *     piggybacked on the next append or heartbeat, or sent by {@link #sendCommit}
+     *     piggybacked on the next append or heartbeat, or sent by {@link #sendCommit}, which saves a busy leader
+     *     messages. With {@code Long.MAX_VALUE}, each commit is sent at once
      */
     public void flush(long now, long awaited) {
         server.now = now;

@@ -33,10 +33,9 @@ public final class LogInspector {
         if (!Files.isDirectory(directory)) {
             throw new NoSuchFileException(directory.toString(), null, "there is no such directory");
         }
-        return new LogInspector(new DryRunDirectory(NioDirectory.open(directory)));
+        return of(NioDirectory.open(directory));
     }
 
-    /** For tests, with a simulated disk. */
     static LogInspector of(DiskDirectory directory) {
         return new LogInspector(new DryRunDirectory(directory));
     }

@@ -170,13 +170,8 @@ final class RunList {
         return low;
     }
 
-    @Nullable
-    Location find(long id) {
-        return find(id, new RunGroup());
-    }
-
     /**
-     * Like {@link #find(long)}.
+     * Returns the location of the message, or null if this list does not have it.
      *
      * @param lastFound the group of the message that was found last, or an empty one. The next message is usually in
      *     the same group

@@ -111,11 +111,6 @@ public final class PeerLink {
         starter.accept(thread);
     }
 
-    /** Queues the payload for any node at this address. Returns false if it was dropped. */
-    boolean send(byte[] payload) {
-        return send(ByteParts.of(payload), null);
-    }
-
     /** Writes or queues the payload. Returns false if it was dropped. */
     public boolean send(ByteParts payload, @Nullable String to) {
         if (!queue.add(new FrameQueue.Frame(payload, to))) {

@@ -56,12 +56,8 @@ public final class OpenCalls {
 
     /**
      * @param heap accounts for the heap usage of queued calls
+     * @param needsTicks called after each change that {@link #tick} has to follow up
      */
-    public OpenCalls(String node, HeapShare heap) {
-        this(node, heap, () -> {});
-    }
-
-    /** @param needsTicks called after each change that {@link #tick} has to follow up */
     public OpenCalls(String node, HeapShare heap, Runnable needsTicks) {
         this(node, heap, needsTicks, since -> ErrorCode.NO_LEADER);
     }

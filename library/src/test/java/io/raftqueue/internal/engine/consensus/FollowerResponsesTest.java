@@ -57,7 +57,7 @@ class FollowerResponsesTest {
         follower.start(null, 1);
         receive(new AppendRequest(1, 0, 0, 0, 0, List.of()));
         receive(new Heartbeat(1, 1, 0, 0));
-        follower.flush(1);
+        follower.flush(1, Long.MAX_VALUE);
         assertThat(responses)
                 .hasAtLeastOneElementOfType(HeartbeatResponse.class)
                 .hasAtLeastOneElementOfType(AppendResponse.class);
@@ -96,8 +96,8 @@ class FollowerResponsesTest {
     void heartbeatGetsOneResponse() {
         follower.start(null, 1);
         receive(new Heartbeat(1, 1, 0, 0));
-        follower.flush(1);
-        follower.flush(1);
+        follower.flush(1, Long.MAX_VALUE);
+        follower.flush(1, Long.MAX_VALUE);
         assertThat(responses).singleElement().isInstanceOf(HeartbeatResponse.class);
     }
 
@@ -107,7 +107,7 @@ class FollowerResponsesTest {
         follower.start(null, 1);
         diskFills = true;
         receive(request);
-        follower.flush(1);
+        follower.flush(1, Long.MAX_VALUE);
         assertThat(responses).isEmpty();
         assertThat(follower.isDiskFull()).isTrue();
         assertThat(follower.commitIndex()).isZero();
@@ -116,7 +116,7 @@ class FollowerResponsesTest {
         receive(request);
         storage.sync();
         follower.durableAdvanced(1);
-        follower.flush(1);
+        follower.flush(1, Long.MAX_VALUE);
         assertThat(responses).contains(new AppendResponse(1, 1, 1));
         assertThat(follower.isDiskFull()).isFalse();
         assertThat(follower.commitIndex()).isEqualTo(1);

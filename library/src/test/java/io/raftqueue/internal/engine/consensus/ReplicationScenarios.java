@@ -108,7 +108,7 @@ final class ReplicationScenarios {
         f.storage.sync();
         f.consensus.durableAdvanced(f.now());
         assertThat(f.storage.entries(2, f.storage.lastIndex(), 1000)).containsExactly(x, y, z);
-        f.consensus.flush(f.now());
+        f.consensus.flush(f.now(), Long.MAX_VALUE);
         assertThat(f.consensus.commitIndex()).isEqualTo(4);
     }
 
@@ -257,11 +257,11 @@ final class ReplicationScenarios {
                 engine.newFactory("a"));
         consensus.start(null, 0);
         consensus.tick(0);
-        consensus.flush(0);
+        consensus.flush(0, Long.MAX_VALUE);
         assertThat(consensus.role()).isEqualTo(RaftRole.LEADER);
         sent.clear();
         consensus.propose(new byte[] {7}, 1);
-        assertThatThrownBy(() -> consensus.flush(1)).hasMessage("disk error");
+        assertThatThrownBy(() -> consensus.flush(1, Long.MAX_VALUE)).hasMessage("disk error");
         assertThat(sent).isEmpty();
     }
 

@@ -107,7 +107,7 @@ final class SimulatedServer implements ConsensusListener {
     void flush() {
         sampleClock();
         dirty = false;
-        consensus.flush(now());
+        consensus.flush(now(), Long.MAX_VALUE);
         if (consensus.commitIndex() > applied) {
             committed(consensus.commitIndex());
         }

@@ -42,7 +42,7 @@ class RunListTest {
 
     private static void compare(RunList list, TreeMap<Long, RunList.Location> model) {
         for (long id = 0; id <= model.lastKey() + 2; id++) {
-            RunList.Location found = list.find(id);
+            RunList.Location found = list.find(id, new RunGroup());
             if (!Objects.equals(found, model.get(id))) { // runs a million times, so AssertJ would dominate the time
                 assertThat(found).as("id %s", id).isEqualTo(model.get(id));
             }
@@ -157,7 +157,7 @@ class RunListTest {
         assertThat(regular.memoryBytes()).isLessThan(1_000);
         assertThat(batches.memoryBytes()).isLessThan(4_000_000);
         assertThat(worst.memoryBytes()).isLessThan(40_000_000);
-        assertThat(worst.find(5_000_000)).isNotNull();
+        assertThat(worst.find(5_000_000, new RunGroup())).isNotNull();
     }
 
     @Test

@@ -81,8 +81,8 @@ class LinkOverTlsTest {
     @Tag("slow")
     void plaintextConnectionIsUpgradedWithoutTruncatingFrames() throws Exception {
         byte[] large = new byte[1 << 20];
-        link.send(large);
-        link.send("next".getBytes(UTF_8));
+        link.send(ByteParts.of(large), null);
+        link.send(ByteParts.of("next".getBytes(UTF_8)), null);
         try (Socket attempt = member.accept()) {
             assertThat(attempt.getInputStream().read()).isEqualTo(TLS_HANDSHAKE);
         }
@@ -130,13 +130,13 @@ class LinkOverTlsTest {
             frames.add(new byte[1 + random.nextInt(5_000) + (i % 50 == 40 ? 300_000 : 0)]);
             random.nextBytes(frames.get(i));
         }
-        link.send("first".getBytes(UTF_8));
+        link.send(ByteParts.of("first".getBytes(UTF_8)), null);
         try (Socket socket = member.accept()) {
             DataInputStream in = overTls(socket);
             assertThat(FramesTest.read(in)).isEqualTo("first".getBytes(UTF_8));
             for (int from = 0; from < frames.size(); from += 50) {
                 List<byte[]> unread = frames.subList(from, from + 50);
-                unread.forEach(link::send);
+                unread.forEach(payload -> link.send(ByteParts.of(payload), null));
                 for (byte[] frame : unread) {
                     assertThat(FramesTest.read(in)).isEqualTo(frame);
                 }

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.raftqueue.Transport;
 import io.raftqueue.internal.base.text.HostPort;
+import io.raftqueue.internal.base.wire.ByteParts;
 import io.raftqueue.internal.model.command.CommandCodec;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -89,7 +90,7 @@ class PeerLinkTest {
                     c -> {});
             other.start(Thread::start);
             there.setSoTimeout(30_000);
-            other.send(new byte[] {1});
+            send(other, new byte[] {1});
             there.accept().close();
             other.close();
         }
@@ -98,9 +99,9 @@ class PeerLinkTest {
     @Test
     void framesArriveInOrder() throws IOException {
         for (int i = 0; i < 1_000; i++) {
-            assertThat(link.send(("m" + i + " ".repeat(i)).getBytes(UTF_8))).isTrue();
+            assertThat(send(link, ("m" + i + " ".repeat(i)).getBytes(UTF_8))).isTrue();
         }
-        link.send(new byte[2 << 20]);
+        send(link, new byte[2 << 20]);
         try (Socket socket = member.accept()) {
             DataInputStream in = readGreeting(socket);
             for (int i = 0; i < 1_000; i++) {
@@ -111,7 +112,7 @@ class PeerLinkTest {
     }
 
     private Socket frozen() throws IOException {
-        link.send(new byte[1]);
+        send(link, new byte[1]);
         return member.accept();
     }
 
@@ -140,7 +141,7 @@ class PeerLinkTest {
             long startedAt = System.nanoTime();
             long kept = 0;
             for (int i = 0; i < 2_000; i++) {
-                kept += link.send(message) ? message.length : 0;
+                kept += send(link, message) ? message.length : 0;
             }
             assertThat(Duration.ofNanos(System.nanoTime() - startedAt)).isLessThan(Duration.ofSeconds(20));
             assertThat(kept).as("bytes queued or in the sockets' buffers").isLessThan(2 * PeerLink.MAX_QUEUED);
@@ -150,12 +151,12 @@ class PeerLinkTest {
 
     @Test
     void reconnectResolvesHostAgainAndDeliversNextFrame() throws IOException {
-        link.send("first".getBytes(UTF_8));
+        send(link, "first".getBytes(UTF_8));
         try (Socket socket = member.accept()) {
             assertThat(new String(FramesTest.read(readGreeting(socket)), UTF_8)).isEqualTo("first");
         }
         await().until(() -> !link.connected());
-        link.send("again".getBytes(UTF_8));
+        send(link, "again".getBytes(UTF_8));
         try (Socket socket = member.accept()) {
             assertThat(new String(FramesTest.read(readGreeting(socket)), UTF_8)).isEqualTo("again");
         }
@@ -169,7 +170,7 @@ class PeerLinkTest {
             await().until(link::connected);
             clock.addAndGet(Duration.ofSeconds(4).toNanos());
             await().until(() -> {
-                link.send(new byte[10]);
+                send(link, new byte[10]);
                 return dialled.size() == 2;
             });
             try (Socket fresh = member.accept()) {
@@ -185,7 +186,7 @@ class PeerLinkTest {
         CountDownLatch again = new CountDownLatch(1);
         Thread sends = new Thread(() -> {
             while (again.getCount() > 0) {
-                link.send(new byte[1 << 20]);
+                send(link, new byte[1 << 20]);
             }
         });
         sends.start();
@@ -233,10 +234,10 @@ class PeerLinkTest {
                 clock::get);
         starved.start(Thread::start);
         try {
-            starved.send("lost".getBytes(UTF_8));
+            send(starved, "lost".getBytes(UTF_8));
             await().until(() -> dials.get() == 1);
             await().until(() -> {
-                starved.send("arrives".getBytes(UTF_8));
+                send(starved, "arrives".getBytes(UTF_8));
                 return starved.connected();
             });
             try (Socket socket = member.accept()) {
@@ -255,7 +256,7 @@ class PeerLinkTest {
         assertThat(link.formatLevel()).as("before the first keepalive").isZero();
         for (int[] sentAndExpected :
                 new int[][] {{CommandCodec.LEVEL, CommandCodec.LEVEL}, {0, CommandCodec.LEVEL_1}}) {
-            link.send("who are you".getBytes(UTF_8));
+            send(link, "who are you".getBytes(UTF_8));
             try (Socket socket = member.accept()) {
                 socket.getOutputStream().write(sentAndExpected[0]);
                 await().until(() -> link.formatLevel() == sentAndExpected[1]);
@@ -267,7 +268,7 @@ class PeerLinkTest {
     @Test
     @Tag("slow")
     void healthyConnectionStaysOpen() throws Exception {
-        link.send(new byte[10]);
+        send(link, new byte[10]);
         try (Socket socket = member.accept()) {
             DataInputStream in = new DataInputStream(
                     new KeepAlive(Transport.DIRECT, socket.getInputStream(), socket.getOutputStream()));
@@ -278,9 +279,13 @@ class PeerLinkTest {
                 long pause = random.nextInt(1_000) * 1_000_000L;
                 LockSupport.parkNanos(pause); // the member sends its keepalives by the real clock
                 clock.addAndGet(pause);
-                link.send(new byte[10]);
+                send(link, new byte[10]);
             }
             assertThat(dialled).hasSize(1);
         }
+    }
+
+    private static boolean send(PeerLink over, byte[] payload) {
+        return over.send(ByteParts.of(payload), null);
     }
 }

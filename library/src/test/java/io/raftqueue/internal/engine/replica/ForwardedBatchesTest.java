@@ -234,7 +234,7 @@ class ForwardedBatchesTest {
         assertThat(appended()).isEmpty();
         for (int i = 0; i < 100; i++) { // the transfer times out; a single large step would count as a stall
             node.now += 100 * IsolatedCore.MILLI;
-            core.consensus.flush(core.sampleClocks().nanos());
+            core.consensus.flush(core.sampleClocks().nanos(), Long.MAX_VALUE);
         }
         forward(A, 1, 1);
         assertThat(appended()).containsExactly("A1:1");

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 class OpenCallsTest {
     private static final long DEADLINE = 1_000_000_000L;
 
-    private final OpenCalls calls = new OpenCalls("node01", new HeapBudget(1L << 40).share());
+    private final OpenCalls calls = new OpenCalls("node01", new HeapBudget(1L << 40).share(), () -> {});
     private final List<String> lateResults = new ArrayList<>();
 
     private OpenCall<String> call(boolean mutates) {
@@ -67,7 +67,7 @@ class OpenCallsTest {
     @Test
     void acksAreChargedToTheHeapAndHaveAReserveInAFullOne() {
         var budget = new HeapBudget(128 << 20);
-        var ofSmallHeap = new OpenCalls("node01", budget.share());
+        var ofSmallHeap = new OpenCalls("node01", budget.share(), () -> {});
         budget.share().add(budget.free());
         List<OpenCall<String>> admitted =
                 Stream.generate(() -> large(10)).takeWhile(ofSmallHeap::admit).toList();
@@ -83,7 +83,7 @@ class OpenCallsTest {
     @Test
     void waitingAcksWithResultsFitIntoTheHeap() {
         var budget = new HeapBudget(128 << 20);
-        var ofSmallHeap = new OpenCalls("node01", budget.share());
+        var ofSmallHeap = new OpenCalls("node01", budget.share(), () -> {});
         var result = new MessageBody(new byte[60_000], "text/plain", Map.of(), 1, null);
         var ack = new AckWithResults(
                 new DeliveryCommand.Ack("q", 1, List.of(new DeliveryCommand.Delivery(1, 1))),
@@ -101,7 +101,7 @@ class OpenCallsTest {
     @Test
     void resultsOfWaitingAcksThatSendFitIntoTheHeap() {
         var budget = new HeapBudget(128 << 20);
-        var ofSmallHeap = new OpenCalls("node01", budget.share());
+        var ofSmallHeap = new OpenCalls("node01", budget.share(), () -> {});
         var result = new MessageBody(new byte[60_000], "text/plain", Map.of(), 1, null);
         var next = new SendingCommand.TargetedSend("next", new MessageBody(new byte[8], "", Map.of(), 1, null));
         var ack = new AckWithResults(
@@ -120,7 +120,7 @@ class OpenCallsTest {
     @Test
     void waitingResultsLeaveTheReserveToAPlainAckOfManyMessages() {
         var budget = new HeapBudget(128 << 20);
-        var ofSmallHeap = new OpenCalls("node01", budget.share());
+        var ofSmallHeap = new OpenCalls("node01", budget.share(), () -> {});
         var withResult = new AckWithResults(
                 new DeliveryCommand.Ack("q", 1, List.of(new DeliveryCommand.Delivery(1, 1))),
                 List.of(0),

@@ -22,7 +22,7 @@ class LinearizableReadsTest {
 
     private final List<Long> requested = new ArrayList<>();
     private final List<Long> cancelled = new ArrayList<>();
-    private final OpenCalls calls = new OpenCalls("node01", new HeapBudget(1L << 40).share());
+    private final OpenCalls calls = new OpenCalls("node01", new HeapBudget(1L << 40).share(), () -> {});
     private final LinearizableReads reads =
             new LinearizableReads(requested::add, cancelled::add, () -> false, Runnable::run);
 
