@@ -13,7 +13,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The data directory of a stopped node, or a copy of it. Used for disaster recovery when a majority of the nodes is
+ * The data directory of a stopped node, or a copy of it. Used for disaster recovery when a majority of the voters is
  * permanently lost.
  *
  * <pre>{@code

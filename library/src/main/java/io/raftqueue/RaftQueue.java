@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * record Order(String id, int cents) {}
  * try (RaftQueue<Order> orders = RaftQueue.builder(Order.class)
  *         .directory(Path.of("data/orders")).standalone().start()) {
- *     orders.send(new Order("A-1", 990));     // returns when it is on a majority of the disks
+ *     orders.send(new Order("A-1", 990));     // returns when it is on disk on a majority of the voters
  *     System.out.println(orders.take());      // waits for a message and removes it
  * }
  * }</pre>
@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  * ({@link #size()}, {@link #inspect}, {@link #deadLetters()}, {@link #purge()}), and variants that end in {@code Async}
  * and return a future.
  *
- * <p><b>Guarantees.</b> When {@code send} returns, the message is on disk on a majority of the nodes and is never lost.
+ * <p><b>Guarantees.</b> When {@code send} returns, the message is on disk on a majority of the voters and is never lost.
  * A message is removed only once. If one send returns before another starts, its message is delivered first, unless it
  * is delayed, has a lower priority, waits for its group or belongs to another tenant.
  * Sends by one caller through one member are delivered in call order, including asynchronous sends.
@@ -113,7 +113,7 @@ public interface RaftQueue<T> extends AutoCloseable {
     }
 
     /**
-     * Sends a message, and returns once it is on disk on a majority of the nodes.
+     * Sends a message, and returns once it is on disk on a majority of the voters.
      *
      * @return the message id, which increases within a queue and is never reused
      */

@@ -6,7 +6,7 @@ import java.util.List;
 
 /**
  * A client of a remote cluster, for applications that should not be members, such as autoscaled services and
- * short-lived jobs. A cluster has at most seven members, but any number of clients.
+ * short-lived jobs. A cluster has at most 16 members, but any number of clients.
  *
  * <pre>{@code
  * try (RaftQueueClient client = RaftQueueClient.builder()

@@ -21,7 +21,7 @@ public interface QueueTemplate {
     }
 
     /**
-     * Sends a message now, regardless of any transaction, and returns once it is on disk on a majority of the nodes.
+     * Sends a message now, regardless of any transaction, and returns once it is on disk on a majority of the voters.
      *
      * @return the message id
      * @throws io.raftqueue.RaftQueueException as {@link RaftQueue#send(Object, SendOptions)} does
