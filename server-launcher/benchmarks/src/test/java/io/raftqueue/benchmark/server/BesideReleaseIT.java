@@ -12,9 +12,9 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.released.Releases;
 import io.raftqueue.system.harness.Launch;
 import io.raftqueue.system.harness.NodeProcess;
+import io.raftqueue.system.harness.ProcessCluster;
 import io.raftqueue.system.harness.Processes;
 import io.raftqueue.system.harness.ReleasedJars;
-import io.raftqueue.system.harness.ThreeNodeCluster;
 import io.raftqueue.testing.TestCluster;
 import java.io.IOException;
 import java.net.URL;
@@ -188,12 +188,12 @@ class BesideReleaseIT {
         return Launch.plain().running(jar).withJvmFlags(jit);
     }
 
-    private ThreeNodeCluster startServers(Processes own, Path jar) {
-        return new ThreeNodeCluster(own, 3, asShipped(jar)).startAll();
+    private ProcessCluster startServers(Processes own, Path jar) {
+        return new ProcessCluster(own, 3, asShipped(jar)).startAll();
     }
 
     private interface OnBoth {
-        void run(ThreeNodeCluster ofCurrent, ThreeNodeCluster ofRelease) throws Exception;
+        void run(ProcessCluster ofCurrent, ProcessCluster ofRelease) throws Exception;
     }
 
     private void onBothClusters(OnBoth measurement) throws Exception {
@@ -205,7 +205,7 @@ class BesideReleaseIT {
         }
     }
 
-    private static RaftQueue<byte[]> connect(ThreeNodeCluster cluster) {
+    private static RaftQueue<byte[]> connect(ProcessCluster cluster) {
         return RaftQueue.connect(PayloadCodec.bytes())
                 .to(cluster.httpAddress(cluster.leader()))
                 .open();
@@ -221,16 +221,15 @@ class BesideReleaseIT {
         });
     }
 
-    private static double failoverMillis(ThreeNodeCluster cluster) throws Exception {
+    private static double failoverMillis(ProcessCluster cluster) throws Exception {
         int leader = cluster.leader();
         int other = (leader + 1) % 3;
-        assertThat(cluster.send(other, "before").status()).isEqualTo(201);
+        cluster.store(other, "before");
         cluster.node(leader).kill();
         long start = System.nanoTime();
-        assertThat(cluster.send(other, "after").status()).isEqualTo(201);
+        cluster.store(other, "after");
         double millis = (System.nanoTime() - start) / 1e6;
-        cluster.start(leader);
-        cluster.awaitFormed();
+        cluster.rejoin(leader);
         return millis;
     }
 
@@ -331,8 +330,7 @@ class BesideReleaseIT {
         }
 
         private void start() {
-            node = NodeProcess.start(directory, flags, launch);
-            node.awaitLine("node01 is leader .*");
+            node = NodeProcess.start(directory, flags, launch).awaitLeadership();
         }
 
         private RaftQueueClient connect() {

@@ -3,8 +3,8 @@ package io.raftqueue.benchmark.server;
 import io.raftqueue.internal.base.text.HostPort;
 import io.raftqueue.simulation.ChildJvm;
 import io.raftqueue.system.harness.Launch;
+import io.raftqueue.system.harness.ProcessCluster;
 import io.raftqueue.system.harness.Processes;
-import io.raftqueue.system.harness.ThreeNodeCluster;
 import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -22,7 +22,7 @@ final class ShippedCluster implements AutoCloseable {
     static final Launch SCRIPT = Launch.script(Path.of(System.getProperty("benchmark.script", "queue")));
 
     private final Processes processes;
-    private final ThreeNodeCluster cluster;
+    private final ProcessCluster cluster;
     private final int nodes;
 
     ShippedCluster(Path directory) throws IOException {
@@ -36,7 +36,7 @@ final class ShippedCluster implements AutoCloseable {
     ShippedCluster(Path directory, Map<String, String> environment, int nodes) throws IOException {
         this.nodes = nodes;
         processes = Processes.in(Files.createTempDirectory(Files.createDirectories(directory), "cluster"));
-        cluster = new ThreeNodeCluster(processes, nodes, SCRIPT.with(environment));
+        cluster = new ProcessCluster(processes, nodes, SCRIPT.with(environment));
         try {
             cluster.startAll();
         } catch (RuntimeException e) {

@@ -1,14 +1,14 @@
 package io.raftqueue.system.capacity;
 
-import static org.awaitility.Awaitility.await;
+import static io.raftqueue.system.harness.Waits.eventually;
 
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.Tls;
+import io.raftqueue.internal.base.text.HostPort;
 import io.raftqueue.server.secrets.Trust;
 import io.raftqueue.simulation.SmallDisk;
 import io.raftqueue.simulation.TestAuthority;
 import io.raftqueue.system.capacity.probe.Probe;
-import io.raftqueue.system.harness.NodeProcess;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -45,7 +45,7 @@ final class Cluster implements AutoCloseable {
             servers.add(server);
         }
         wire = new Wire(
-                first().httpPort,
+                HostPort.parse(first().spec.httpAddress(), HostPort.Use.CONNECT).port(),
                 shape.has(Setup.TLS) ? Trust.contextFor(trusted).getSocketFactory() : null);
         Runtime.getRuntime().addShutdownHook(onExit);
     }
@@ -86,14 +86,13 @@ final class Cluster implements AutoCloseable {
 
     void start() throws IOException {
         for (Server server : servers) {
-            server.start((server == first() ? "-leader" : "-paddr=localhost:" + first().httpPort)
+            server.start(server.spec.flagsToJoin(first().spec)
                     + (shape.has(Setup.TLS) ? " -tls=" + server.id + ".pem" : ""));
         }
         for (Server server : servers) {
             server.awaitRole();
         }
-        await("all nodes vote")
-                .atMost(NodeProcess.TIMEOUT)
+        eventually("all nodes vote")
                 .until(
                         () -> wire.call("GET /stats"),
                         stats -> stats.split("Suffrage:Voter", -1).length == servers.size() + 1);
@@ -111,10 +110,10 @@ final class Cluster implements AutoCloseable {
     RaftQueueClient newClient() {
         var builder = RaftQueueClient.builder().timeout(Duration.ofSeconds(30));
         return shape.has(Setup.TLS)
-                ? builder.to("https://localhost:" + first().httpPort)
+                ? builder.to("https://" + first().spec.httpAddress())
                         .tls(Tls.trust(trusted))
                         .open()
-                : builder.to("http://localhost:" + first().httpPort).open();
+                : builder.to("http://" + first().spec.httpAddress()).open();
     }
 
     void skip(Duration time) throws IOException {

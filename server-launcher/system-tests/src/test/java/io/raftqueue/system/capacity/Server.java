@@ -8,9 +8,9 @@ import io.raftqueue.system.capacity.probe.Application;
 import io.raftqueue.system.capacity.probe.Probe;
 import io.raftqueue.system.harness.Launch;
 import io.raftqueue.system.harness.NodeProcess;
+import io.raftqueue.system.harness.NodeSpec;
 import io.raftqueue.system.harness.Processes;
 import java.io.DataOutputStream;
-import java.io.File;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -25,8 +25,7 @@ import java.util.stream.Stream;
 /** One server process with its {@link Probe}. */
 final class Server implements AutoCloseable {
     final String id;
-    final int httpPort = FreePorts.one();
-    private final int raftPort = FreePorts.one();
+    final NodeSpec spec;
     private final int probePort = FreePorts.one();
     private final Path home;
     private final Path data;
@@ -40,6 +39,7 @@ final class Server implements AutoCloseable {
         this.id = id;
         this.home = home;
         this.data = data;
+        spec = NodeSpec.onFreePorts(id, data.toString());
         maxHeapBytes = (long) shape.get(Setup.MAX_HEAP_MB) << 20;
         Path jar = Path.of(System.getProperty("capacity.jar", System.getProperty("queue.jar")))
                 .toAbsolutePath();
@@ -55,11 +55,11 @@ final class Server implements AutoCloseable {
                         "-XX:+ExitOnOutOfMemoryError"));
     }
 
+    /** @param flags the command line of the jar, which an {@link Application} does not use */
     void start(String flags) {
         String arguments = maxHeapBytes == 0
-                ? "-id=%s -dir=%s -raddr=localhost:%d -haddr=localhost:%d %s"
-                        .formatted(id, data, raftPort, httpPort, flags)
-                : "%s %s localhost:%d localhost:%d %d".formatted(id, data, raftPort, httpPort, maxHeapBytes);
+                ? flags
+                : "%s %s %s %s %d".formatted(id, data, spec.raftAddress(), spec.httpAddress(), maxHeapBytes);
         process = NodeProcess.start(home, arguments, launch);
     }
 
@@ -115,15 +115,7 @@ final class Server implements AutoCloseable {
     }
 
     long directoryBytes() {
-        return sizeOf(data.toFile());
-    }
-
-    /** Files may be deleted meanwhile. */
-    private static long sizeOf(File file) {
-        File[] children = file.listFiles();
-        return children == null
-                ? file.length()
-                : Stream.of(children).mapToLong(Server::sizeOf).sum();
+        return Processes.sizeOf(data);
     }
 
     void wipe() throws IOException {

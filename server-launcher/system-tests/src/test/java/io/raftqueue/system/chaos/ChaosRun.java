@@ -155,7 +155,7 @@ final class ChaosRun {
     private NodeProcess startHttpClients(NetworkLab lab) {
         String nodes = String.join(
                 ",", IntStream.range(0, lab.nodes()).mapToObj(lab::httpAddress).toList());
-        Launch hubLaunch = new Launch(lab.hubPrefix(), Map.of(), List.of(), List.of(), Optional.empty());
+        Launch hubLaunch = Launch.plain().through(lab.hubPrefix().toArray(String[]::new));
         return NodeProcess.start(
                 directory,
                 "-history=%s -stop=%s -first=0 -rate=%d -nodes=%s"

@@ -95,6 +95,10 @@ final class Cluster implements AutoCloseable {
         return statsOf(asked).newestLeader().map(asked::get);
     }
 
+    ClusterStats stats() {
+        return statsOf(members);
+    }
+
     private static ClusterStats statsOf(List<NodeSlot> slots) {
         return new ClusterStats(slots.stream()
                 .map(slot -> slot.isRunning() ? slot.stats() : MissingNode.getInstance())
@@ -112,7 +116,7 @@ final class Cluster implements AutoCloseable {
     }
 
     boolean isSettled() {
-        ClusterStats cluster = statsOf(members);
+        ClusterStats cluster = stats();
         String configuration =
                 cluster.stats().get(0).path("latest_configuration").asText();
         return cluster.isFormed(members.size())

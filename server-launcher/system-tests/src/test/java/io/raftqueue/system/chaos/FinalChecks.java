@@ -11,9 +11,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -25,7 +23,6 @@ import java.util.stream.Stream;
 final class FinalChecks {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final int RESPONSE_TIMEOUT_MILLIS = 60_000;
-    private static final String NOT_YET = "the hash does not cover the last entry yet";
     private static final Pattern VALUE = Pattern.compile("\"content\":\"([0-9]+)\"");
     private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -62,8 +59,9 @@ final class FinalChecks {
         cluster.await(
                 "the same state hash at the same index everywhere",
                 TIMEOUT,
-                () -> hashes().size() == 1 && !hashes().contains(NOT_YET) && cluster.isSettled());
-        log.info("state hashes are equal: " + hashes());
+                () -> cluster.stats().hasEqualState() && cluster.isSettled());
+        log.info("state hashes are equal: "
+                + cluster.members().get(0).stats().path("state_hash").asText());
         new IdleMembers(cluster, lab, log, settings).check();
     }
 
@@ -121,21 +119,5 @@ final class FinalChecks {
             slot.request("DELETE", "/queues/" + name, RESPONSE_TIMEOUT_MILLIS);
         }
         return names.isEmpty();
-    }
-
-    private Set<String> hashes() {
-        Set<String> hashes = new HashSet<>();
-        for (NodeSlot slot : cluster.members()) {
-            JsonNode stats = slot.stats();
-            boolean upToDate = stats.path("state_hash_index")
-                    .asText()
-                    .equals(stats.path("last_log_index").asText());
-            hashes.add(
-                    upToDate
-                            ? stats.path("state_hash_index").asText() + " "
-                                    + stats.path("state_hash").asText()
-                            : NOT_YET);
-        }
-        return hashes;
     }
 }

@@ -1,12 +1,10 @@
 package io.raftqueue.system.chaos;
 
-import io.raftqueue.simulation.ChildJvm;
-import io.raftqueue.simulation.SystemCommand;
 import io.raftqueue.system.chaos.Cluster.NotRecoveredException;
 import io.raftqueue.system.faults.NetworkLab;
+import io.raftqueue.system.harness.Processes;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -94,18 +92,6 @@ final class IdleMembers {
         return exceeded;
     }
 
-    private static long size(Path directory) throws IOException {
-        long bytes = 0;
-        for (Path file : files(directory)) {
-            try {
-                bytes += Files.size(file);
-            } catch (NoSuchFileException justDeleted) {
-                // A deleted file uses no space.
-            }
-        }
-        return bytes;
-    }
-
     private static List<Path> files(Path directory) throws IOException {
         try (Stream<Path> files = Files.walk(directory)) {
             return files.filter(Files::isRegularFile).toList();
@@ -114,14 +100,13 @@ final class IdleMembers {
 
     private static Map<Metric, Long> gauges(NodeSlot slot) throws IOException {
         Map<Metric, Long> metrics = new LinkedHashMap<>();
-        metrics.put(Metric.DIRECTORY_BYTES, size(slot.directory()));
+        metrics.put(Metric.DIRECTORY_BYTES, Processes.sizeOf(slot.directory()));
         metrics.put(Metric.FILES, (long) files(slot.directory()).size());
-        Path process = process(slot);
-        if (Files.exists(process)) {
+        if (Files.exists(process(slot))) {
             metrics.put(Metric.DESCRIPTORS, descriptors(slot));
-            metrics.put(Metric.THREADS, field(process.resolve("status"), "Threads:", 1));
+            metrics.put(Metric.THREADS, slot.process().procStatus("Threads"));
         }
-        metrics.put(Metric.HEAP_BYTES, heap(slot));
+        metrics.put(Metric.HEAP_BYTES, slot.process().liveHeap());
         return metrics;
     }
 
@@ -134,19 +119,6 @@ final class IdleMembers {
         long jars =
                 open.stream().filter(file -> file.endsWith(".jar")).distinct().count();
         return open.size() - jars;
-    }
-
-    /** Returns the live heap size; the class histogram forces a garbage collection first. */
-    private static long heap(NodeSlot slot) throws IOException {
-        String jcmd = ChildJvm.tool("jcmd");
-        String histogram =
-                SystemCommand.run(List.of(jcmd, Long.toString(slot.process().pid()), "GC.class_histogram"));
-        String total = histogram
-                .lines()
-                .filter(line -> line.startsWith("Total"))
-                .findFirst()
-                .orElseThrow();
-        return Long.parseLong(total.strip().split(" +")[2]);
     }
 
     private Map<NodeSlot, Map<Metric, Long>> counters() throws IOException {

@@ -10,6 +10,7 @@ import io.raftqueue.system.harness.HttpConnection;
 import io.raftqueue.system.harness.HttpConnection.Response;
 import io.raftqueue.system.harness.Launch;
 import io.raftqueue.system.harness.NodeProcess;
+import io.raftqueue.system.harness.NodeSpec;
 import io.raftqueue.system.harness.Processes;
 import io.raftqueue.system.harness.Secrets;
 import java.io.IOException;
@@ -20,7 +21,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -136,6 +136,10 @@ final class NodeSlot {
         return run.resolve("data").resolve("place" + (number + 1));
     }
 
+    NodeSpec spec() {
+        return NodeSpec.in(lab, number, id(), directory().toString());
+    }
+
     String raftAddress() {
         return lab.raftAddress(number);
     }
@@ -147,7 +151,7 @@ final class NodeSlot {
     /** Starts the member with its usual command line and its current start mode. */
     void start() {
         starts++;
-        String flags = "-id=" + id() + " " + lab.flags(number) + " -dir=" + directory();
+        String flags = spec().flags();
         if (secrets.isPresent()) {
             flags = flags.replace(" -insecure", "") + secrets.get().flags(id(), lab);
         }
@@ -227,14 +231,6 @@ final class NodeSlot {
 
     void wipe() throws IOException {
         Processes.delete(directory());
-    }
-
-    static void copy(Path from, Path to) throws IOException {
-        try (Stream<Path> files = Files.walk(from)) {
-            for (Path file : files.toList()) {
-                Files.copy(file, to.resolve(from.relativize(file)));
-            }
-        }
     }
 
     /** Returns the response to GET /stats, or a missing node if there is none. */

@@ -1,8 +1,8 @@
 package io.raftqueue.system.chaos;
 
+import io.raftqueue.system.harness.NodeSpec;
 import java.util.Collection;
 import java.util.List;
-import java.util.stream.Collectors;
 
 /**
  * The part of a command line that determines how a member bootstraps or joins. It stays on the command line, but is not
@@ -24,9 +24,8 @@ record StartMode(String flag, List<String> raftAddresses) {
 
     static StartMode members(List<NodeSlot> members) {
         return new StartMode(
-                members.stream()
-                        .map(member -> member.id() + "=" + member.raftAddress())
-                        .collect(Collectors.joining(",", "-members=", "")),
+                "-members="
+                        + NodeSpec.members(members.stream().map(NodeSlot::spec).toList()),
                 members.stream().map(NodeSlot::raftAddress).toList());
     }
 

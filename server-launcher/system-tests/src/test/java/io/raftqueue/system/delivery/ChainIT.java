@@ -4,8 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.system.harness.HttpConnection;
 import io.raftqueue.system.harness.HttpConnection.Response;
-import io.raftqueue.system.harness.Processes;
-import io.raftqueue.system.harness.ThreeNodeCluster;
+import io.raftqueue.system.harness.ThreeNodeFixture;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -20,7 +19,6 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Workers pass orders from queue to queue with an atomic ack-and-send while workers crash and nodes are killed. Every
@@ -28,7 +26,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 @Tag("campaign")
 @Timeout(value = 60, unit = TimeUnit.MINUTES)
-class ChainIT {
+class ChainIT extends ThreeNodeFixture {
     private static final int ORDERS = Integer.getInteger("chain.orders", 1_500);
     private static final int KILLS = Integer.getInteger("chain.kills", 3);
     private static final long SEED = Long.getLong("queue.seed", 1);
@@ -38,16 +36,12 @@ class ChainIT {
     private static final Pattern MESSAGE = Pattern.compile("\"payload\":([0-9]+),\"receipt\":\"([^\"]+)\"");
     private static final Pattern PAYLOAD = Pattern.compile("\"payload\":([0-9]+)");
 
-    @RegisterExtension
-    final Processes processes = new Processes();
-
     private final CountDownLatch stop = new CountDownLatch(1);
     private final AtomicInteger crashes = new AtomicInteger();
-    private ThreeNodeCluster cluster;
 
     @Test
     void everyOrderArrivesExactlyOnce() throws Exception {
-        cluster = new ThreeNodeCluster(processes).startAll();
+        cluster.startAll();
         for (String queue : CHAIN) {
             requestWithFailover(0, "PUT", "/queues/" + queue, "{\"lease\":\"2s\",\"maxDeliveries\":0}");
         }
@@ -66,8 +60,7 @@ class ChainIT {
                 int victim = random.nextInt(3);
                 cluster.node(victim).kill();
                 stop.await(random.nextInt(500), TimeUnit.MILLISECONDS);
-                cluster.start(victim);
-                cluster.awaitFormed();
+                cluster.rejoin(victim);
             }
         }
         while (!requestWithFailover(0, "GET", "/queues/done", "").body().contains("\"depth\":" + ORDERS + ",")) {

@@ -1,14 +1,13 @@
 package io.raftqueue.system.delivery;
 
+import static io.raftqueue.system.harness.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.raftqueue.system.harness.HttpConnection;
 import io.raftqueue.system.harness.Launch;
 import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.Processes;
-import io.raftqueue.system.harness.ThreeNodeCluster;
+import io.raftqueue.system.harness.ThreeNodeFixture;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -22,7 +21,6 @@ import java.util.stream.Stream;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Worker processes lease and acknowledge messages while one after another is killed with kill -9 and replaced. Every
@@ -30,7 +28,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * -Dworkers.kills=20} for a long run.
  */
 @Tag("campaign")
-class KilledWorkersIT {
+class KilledWorkersIT extends ThreeNodeFixture {
     private static final int MESSAGES = Integer.getInteger("workers.messages", 3_000);
     private static final int KILLS = Integer.getInteger("workers.kills", 6);
     private static final long SEED = Long.getLong("queue.seed", 1);
@@ -43,12 +41,8 @@ class KilledWorkersIT {
 
     private static final String QUEUE = "/queues/work";
 
-    @RegisterExtension
-    final Processes processes = new Processes();
-
     private final Random random = new Random(SEED);
     private final NodeProcess[] workers = new NodeProcess[WORKERS];
-    private ThreeNodeCluster cluster;
     private int started;
     private int keys;
 
@@ -59,7 +53,7 @@ class KilledWorkersIT {
 
     @Test
     void eachMessageIsAcknowledgedOnceAndFirstDeliveriesAreInOrder() throws Exception {
-        cluster = new ThreeNodeCluster(processes).startAll();
+        cluster.startAll();
         try (var client = new HttpConnection(cluster.httpAddress(0))) {
             assertThat(client.exchange("PUT", QUEUE, "{\"lease\":\"2s\",\"maxDeliveries\":0}", 60_000)
                             .status())
@@ -135,10 +129,7 @@ class KilledWorkersIT {
     }
 
     private static ConditionFactory polling() {
-        return await("seed " + SEED)
-                .atMost(NodeProcess.TIMEOUT)
-                .pollDelay(Duration.ZERO)
-                .pollInterval(Duration.ofMillis(20));
+        return eventually("seed " + SEED).pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(20));
     }
 
     private void startWorker(int number) {

@@ -8,44 +8,35 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.system.harness.Launch;
 import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.Processes;
-import io.raftqueue.system.harness.ThreeNodeCluster;
+import io.raftqueue.system.harness.ThreeNodeFixture;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A job of 1,000 steps on three processes, while its worker and the leader are killed, and one that is cancelled. */
 @Tag("strict")
-class LongJobsIT {
+class LongJobsIT extends ThreeNodeFixture {
     private static final int STEPS = 1_000;
     private static final int STEP_MILLIS = 15;
     private static final int STEPS_IN_TWO_SECONDS = 2_000 / STEP_MILLIS;
-
-    @RegisterExtension
-    final Processes processes = new Processes();
 
     record Step(int done, int total) {}
 
     @Test
     void aJobResumesAfterKillsAndStopsSoonAfterItsCancellation() throws Exception {
-        ThreeNodeCluster cluster = new ThreeNodeCluster(processes).startAll();
-        String[] servers = IntStream.range(0, 3).mapToObj(cluster::httpAddress).toArray(String[]::new);
-        try (RaftQueueClient client = RaftQueueClient.builder()
-                .to(servers)
-                .timeout(NodeProcess.TIMEOUT)
-                .open()) {
+        cluster.startAll();
+
+        try (RaftQueueClient client = cluster.connect()) {
             RaftQueue<String> exports = client.queue("exports", String.class);
             exports.changeSettings(Map.of("keepOutcomes", "1h", "lease", "3s"));
             long id = exports.send("orders");
 
-            NodeProcess first = startWorker(servers).awaitLine("orders 250");
+            NodeProcess first = startWorker().awaitLine("orders 250");
             first.kill();
-            NodeProcess second = startWorker(servers).awaitLine("orders 500");
-            cluster.node(cluster.leader()).kill();
+            NodeProcess second = startWorker().awaitLine("orders 500");
+            cluster.killLeader();
 
             assertThat(endOf(exports, id)).isEqualTo(MessageOutcome.State.DONE);
             second.awaitLine("orders " + STEPS);
@@ -74,8 +65,9 @@ class LongJobsIT {
         return queue.outcomeAsync(id, NodeProcess.TIMEOUT).join().state();
     }
 
-    private NodeProcess startWorker(String[] servers) {
-        return processes.start(String.join(" ", servers), Launch.plain().running(Exporter.class));
+    private NodeProcess startWorker() {
+        return processes.start(
+                String.join(" ", cluster.httpAddresses()), Launch.plain().running(Exporter.class));
     }
 
     private static List<Integer> steps(NodeProcess worker) {

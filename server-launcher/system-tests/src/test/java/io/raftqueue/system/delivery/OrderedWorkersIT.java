@@ -1,7 +1,7 @@
 package io.raftqueue.system.delivery;
 
+import static io.raftqueue.system.harness.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.QueueStats;
 import io.raftqueue.RaftQueueClient;
@@ -10,8 +10,7 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.simulation.FaultProxy;
 import io.raftqueue.system.harness.Launch;
 import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.Processes;
-import io.raftqueue.system.harness.ThreeNodeCluster;
+import io.raftqueue.system.harness.ThreeNodeFixture;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,7 +22,6 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Processes of pipelined and default workers with failing handlers run over delayed links, while they are killed and frozen,
@@ -31,7 +29,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * {@code -Dworkers.rounds=20} for a long run.
  */
 @Tag("campaign")
-class OrderedWorkersIT {
+class OrderedWorkersIT extends ThreeNodeFixture {
     private static final int ROUNDS = Integer.getInteger("workers.rounds", 1);
     private static final long SEED = Long.getLong("queue.seed", 1);
     private static final int MESSAGES_PER_FAULT = 600;
@@ -55,28 +53,21 @@ class OrderedWorkersIT {
         KILL_LEADER
     }
 
-    @RegisterExtension
-    final Processes processes = new Processes();
-
     private final Random random = new Random(SEED);
     private final List<FaultProxy> links = new ArrayList<>();
     private final NodeProcess[] workers = new NodeProcess[WORKERS.size()];
-    private ThreeNodeCluster cluster;
     private int sent;
 
     @Test
     void nothingIsLostOrReorderedAndNoGroupIsShared() throws Exception {
-        cluster = new ThreeNodeCluster(processes).startAll();
-        String[] servers = IntStream.range(0, 3).mapToObj(cluster::httpAddress).toArray(String[]::new);
-        for (String server : servers) {
+        cluster.startAll();
+
+        for (String server : cluster.httpAddresses()) {
             FaultProxy link = FaultProxy.tcp(server).delay(Duration.ofMillis(20));
             processes.register(link::close);
             links.add(link);
         }
-        try (RaftQueueClient client = RaftQueueClient.builder()
-                .to(servers)
-                .timeout(NodeProcess.TIMEOUT)
-                .open()) {
+        try (RaftQueueClient client = cluster.connect()) {
             for (String name : QUEUES) {
                 // Without a group, later messages are delivered during a retry delay.
                 Duration retryDelay = Duration.ofMillis(groupsOf(name) > 1 ? 20 : 0);
@@ -89,8 +80,7 @@ class OrderedWorkersIT {
                 for (Fault fault : Fault.values()) {
                     sendBacklog(client);
                     inject(fault);
-                    await("the queues after " + fault + ", seed " + SEED)
-                            .atMost(NodeProcess.TIMEOUT)
+                    eventually("the queues after " + fault + ", seed " + SEED)
                             .until(() ->
                                     client.queues().stream().allMatch(queue -> queue.acked() + queue.dead() >= sent));
                 }
@@ -141,7 +131,7 @@ class OrderedWorkersIT {
                                     ? SendOptions.none()
                                     : SendOptions.none().group("g" + Integer.parseInt(number) % GROUPS));
         }
-        await().atMost(NodeProcess.TIMEOUT).pollInterval(Duration.ofMillis(5)).until(() -> Files.size(journal) >= size);
+        eventually().pollInterval(Duration.ofMillis(5)).until(() -> Files.size(journal) >= size);
     }
 
     private void inject(Fault fault) throws IOException, InterruptedException {
@@ -159,12 +149,7 @@ class OrderedWorkersIT {
                 workers[victim].thaw();
             }
             case CUT_CONNECTIONS -> links.forEach(FaultProxy::cut);
-            case KILL_LEADER -> {
-                int leader = cluster.leader();
-                cluster.node(leader).kill();
-                cluster.start(leader);
-                cluster.awaitFormed();
-            }
+            case KILL_LEADER -> cluster.rejoin(cluster.killLeader());
         }
     }
 

@@ -1,7 +1,7 @@
 package io.raftqueue.system.delivery;
 
+import static io.raftqueue.system.harness.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.Deliveries;
 import io.raftqueue.Delivery;
@@ -15,11 +15,9 @@ import io.raftqueue.Settlement;
 import io.raftqueue.StaleDeliveryException;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.simulation.FaultProxy;
-import io.raftqueue.system.harness.Launch;
 import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.Processes;
-import io.raftqueue.system.harness.ThreeNodeCluster;
-import java.io.File;
+import io.raftqueue.system.harness.ProcessCluster;
+import io.raftqueue.system.harness.ThreeNodeFixture;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -37,25 +35,18 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Outcomes on server processes that are killed, wiped and restored. */
 @Tag("campaign")
-class OutcomeFaultsIT {
+class OutcomeFaultsIT extends ThreeNodeFixture {
     private static final int ROUNDS = Integer.getInteger("queue.rounds", 2);
     private static final int JOBS_PER_ROUND = 150;
     private static final long SEGMENT_BYTES = 17 << 20;
     private static final Duration LONG = Duration.ofHours(1);
     private static final String PADDING = " ".repeat(256 << 10);
-
-    @RegisterExtension
-    final Processes processes = new Processes();
-
-    private ThreeNodeCluster cluster;
 
     /** The result of the ack that was accepted, by message id. */
     private final Map<Long, String> accepted = new ConcurrentHashMap<>();
@@ -67,18 +58,7 @@ class OutcomeFaultsIT {
 
     @BeforeEach
     void startCluster() {
-        cluster = new ThreeNodeCluster(processes).startAll();
-    }
-
-    private RaftQueueClient connect() {
-        return connect(cluster.httpAddress(0), cluster.httpAddress(1), cluster.httpAddress(2));
-    }
-
-    private static RaftQueueClient connect(String... addresses) {
-        return RaftQueueClient.builder()
-                .to(addresses)
-                .timeout(NodeProcess.TIMEOUT)
-                .open();
+        cluster.startAll();
     }
 
     private static RaftQueue<String> jobs(RaftQueueClient client) {
@@ -88,9 +68,9 @@ class OutcomeFaultsIT {
     @Test
     void noOutcomeIsWrongAndEveryWaiterEnds() throws Exception {
         try (var proxy = new FaultProxy(cluster.httpAddress(cluster.leader()));
-                RaftQueueClient proxied = connect(proxy.address());
-                RaftQueueClient direct = connect();
-                RaftQueueClient workers = connect()) {
+                RaftQueueClient proxied = ProcessCluster.connect(proxy.address());
+                RaftQueueClient direct = cluster.connect();
+                RaftQueueClient workers = cluster.connect()) {
             RaftQueue<String> jobs = jobs(direct);
             direct.queue("failed", String.class).changeSettings(Map.of("lease", "1m"));
             jobs.changeSettings(Map.of("keepOutcomes", "1h", "lease", "1s", "deadLetterQueue", "failed"));
@@ -110,13 +90,11 @@ class OutcomeFaultsIT {
                     }
                     var timed = jobs(proxied).outcomeAsync(never, Duration.ofSeconds(2));
                     awaitWork(worker, () -> accepted.size() >= target);
-                    int leader = cluster.leader();
-                    cluster.node(leader).kill();
+                    int leader = cluster.killLeader();
                     proxy.forwardTo(cluster.httpAddress((leader + 1) % 3));
                     jobs.deadLetters().redrive(RedriveOptions.all());
                     assertThat(ended(timed).state()).isEqualTo(State.DELAYED);
-                    cluster.start(leader);
-                    cluster.awaitFormed();
+                    cluster.rejoin(leader);
                 }
                 awaitWork(
                         worker, () -> refusedAcks.get() > 0 && waiters.stream().allMatch(Future::isDone));
@@ -144,8 +122,7 @@ class OutcomeFaultsIT {
     }
 
     private static void awaitWork(Future<?> worker, BooleanSupplier condition) {
-        await().atMost(NodeProcess.TIMEOUT)
-                .until(() -> (worker.isDone() && worker.get() == null) || condition.getAsBoolean());
+        eventually().until(() -> (worker.isDone() && worker.get() == null) || condition.getAsBoolean());
     }
 
     /** Returns the outcome of the last successor, all of which must be back in this queue. */
@@ -216,7 +193,7 @@ class OutcomeFaultsIT {
     @Test
     void restartAWipedMemberAndARestoreKeepResultsAndExpiryFreesTheDisk() throws Exception {
         List<Long> ids;
-        try (RaftQueueClient client = connect()) {
+        try (RaftQueueClient client = cluster.connect()) {
             RaftQueue<String> jobs = jobs(client);
             jobs.changeSettings(Map.of("keepOutcomes", "1h", "lease", "10m"));
             ids = jobs.sendAll(Collections.nCopies(600, "job"));
@@ -226,36 +203,30 @@ class OutcomeFaultsIT {
                 assertThat(batch.ackAll()).isEmpty();
             }
         }
-        killAll();
+        cluster.killAll();
         cluster.startAll();
         assertResults(cluster.httpAddress(0), ids);
 
-        cluster.node(1).kill();
-        Processes.delete(cluster.directory(1));
-        cluster.start(1);
-        cluster.awaitFormed();
+        cluster.wipe(1);
+        cluster.rejoin(1);
         assertResults(cluster.httpAddress(1), ids);
-        succeeds("backup jobs.backup --server=" + cluster.httpAddress(1));
+        processes.run("backup jobs.backup --server=" + cluster.httpAddress(1));
 
         assertThat(diskBytes(1)).isGreaterThan(4 * SEGMENT_BYTES);
-        try (RaftQueueClient client = connect()) {
+        try (RaftQueueClient client = cluster.connect()) {
             jobs(client).changeSettings(Map.of("keepOutcomes", "1s"));
-            await().atMost(NodeProcess.TIMEOUT)
-                    .until(() -> IntStream.range(0, 3).allMatch(node -> diskBytes(node) < 3 * SEGMENT_BYTES));
+            eventually().until(() -> IntStream.range(0, 3).allMatch(node -> diskBytes(node) < 3 * SEGMENT_BYTES));
             assertThat(jobs(client).outcome(ids.get(1)).state()).isEqualTo(State.UNKNOWN);
         }
 
-        killAll();
-        succeeds("restore jobs.backup restored");
-        String address = "localhost:" + processes.freePort();
-        NodeProcess restored = processes.start(
-                "-id=new01 -dir=restored -haddr=" + address + " -members=new01=localhost:" + processes.freePort());
-        await().atMost(NodeProcess.TIMEOUT).until(() -> restored.stat("leader").equals("new01"));
+        cluster.killAll();
+        processes.run("restore jobs.backup restored");
+        String address = processes.startRestored("restored").http().toString();
         assertResults(address, ids);
     }
 
     private static void assertResults(String address, List<Long> ids) {
-        try (RaftQueueClient client = connect(address)) {
+        try (RaftQueueClient client = ProcessCluster.connect(address)) {
             for (long id : ids) {
                 MessageOutcome outcome = jobs(client).outcome(id);
                 assertThat(outcome.state()).as("%s", outcome).isEqualTo(State.DONE);
@@ -264,23 +235,8 @@ class OutcomeFaultsIT {
         }
     }
 
-    private void killAll() throws InterruptedException {
-        for (int node = 0; node < 3; node++) {
-            cluster.node(node).kill();
-        }
-    }
-
-    /** A file that is deleted meanwhile has the length 0. */
+    /** Includes the compacted files. */
     private long diskBytes(int node) {
-        return Stream.of(cluster.directory(node)
-                        .toFile()
-                        .listFiles((directory, name) -> name.startsWith("log-") || name.startsWith("carried-")))
-                .mapToLong(File::length)
-                .sum();
-    }
-
-    private void succeeds(String command) throws InterruptedException {
-        NodeProcess process = processes.start(command, Launch.plain());
-        assertThat(process.awaitExit()).as(process::toString).isZero();
+        return cluster.bytesOf(node, "log-", "carried-");
     }
 }

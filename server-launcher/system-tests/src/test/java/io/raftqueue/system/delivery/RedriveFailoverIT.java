@@ -9,40 +9,30 @@ import io.raftqueue.RaftQueueClient;
 import io.raftqueue.RedriveOptions;
 import io.raftqueue.RedriveStatus;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.system.harness.Launch;
-import io.raftqueue.system.harness.Processes;
-import io.raftqueue.system.harness.ThreeNodeCluster;
+import io.raftqueue.system.harness.ThreeNodeFixture;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Redrives one of three error groups among 100,000 dead letters on 256 MB nodes, while one leader after another is killed. */
 @Tag("campaign")
-class RedriveFailoverIT {
+class RedriveFailoverIT extends ThreeNodeFixture {
     private static final int DEAD_LETTERS = Integer.getInteger("redrive.messages", 100_000);
     private static final int KILLS = 2;
     private static final Duration WAIT = Duration.ofMinutes(3);
 
-    @RegisterExtension
-    final Processes processes = new Processes();
-
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void eachMessageOfTheGroupArrivesOnceAndInOrder(boolean deadLetterQueue) throws Exception {
-        var cluster = new ThreeNodeCluster(processes, 3, Launch.plain().with(Map.of("JAVA_TOOL_OPTIONS", "-Xmx256m")))
-                .startAll();
-        try (RaftQueueClient client = RaftQueueClient.builder()
-                .to(
-                        "http://" + cluster.httpAddress(0),
-                        "http://" + cluster.httpAddress(1),
-                        "http://" + cluster.httpAddress(2))
-                .open()) {
+        cluster.environment(Map.of("JAVA_TOOL_OPTIONS", "-Xmx256m"));
+        cluster.startAll();
+        try (RaftQueueClient client =
+                RaftQueueClient.builder().to(cluster.httpAddresses()).open()) {
             FailedOrders.create(client, "orders", DEAD_LETTERS, deadLetterQueue);
             RaftQueue<String> orders =
                     client.queue("orders", PayloadCodec.string()).withTimeout(WAIT);
@@ -57,11 +47,9 @@ class RedriveFailoverIT {
             for (int kill = 0; kill < KILLS; kill++) {
                 long before = orders.size();
                 await().atMost(WAIT).until(() -> orders.size() > before);
-                int leader = cluster.leader();
-                cluster.node(leader).kill();
+                int leader = cluster.killLeader();
                 assertThat(dead.redrives().get(0).state()).isEqualTo(RedriveStatus.State.RUNNING);
-                cluster.start(leader);
-                cluster.awaitFormed();
+                cluster.rejoin(leader);
             }
             RedriveStatus status =
                     await().atMost(WAIT).until(() -> dead.redrives().get(0), RedriveStatus::hasEnded);

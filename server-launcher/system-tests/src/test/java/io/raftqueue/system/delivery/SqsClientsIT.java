@@ -1,10 +1,10 @@
 package io.raftqueue.system.delivery;
 
+import static io.raftqueue.system.harness.Waits.eventually;
 import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.mapping;
 import static java.util.stream.Collectors.toList;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.pages.Page;
 import io.raftqueue.simulation.Prerequisites;
@@ -12,7 +12,7 @@ import io.raftqueue.simulation.ReverseProxy;
 import io.raftqueue.simulation.SetupTimeoutException;
 import io.raftqueue.system.harness.NodeProcess;
 import io.raftqueue.system.harness.Processes;
-import io.raftqueue.system.harness.ThreeNodeCluster;
+import io.raftqueue.system.harness.ThreeNodeFixture;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -27,14 +27,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Runs boto3, Celery and the AWS SDK for JavaScript with sqs-consumer, all with their default retries, against three nodes
  * with an access file behind the shipped HAProxy configuration. {@code .ci/run} installs them.
  */
 @Tag("campaign")
-class SqsClientsIT {
+class SqsClientsIT extends ThreeNodeFixture {
     private static final Path PROGRAMS = Path.of("system-tests/src/test/sqs");
     private static final Path NODE_MODULES = Page.ROOT.resolve("target/tools/sqs/node_modules");
 
@@ -45,11 +44,7 @@ class SqsClientsIT {
     private static final int GROUPS_PER_QUEUE = 2;
     private static final int SENDS_PER_PHASE = 20;
 
-    @RegisterExtension
-    final Processes processes = new Processes();
-
     private final Map<String, String> credentials = new HashMap<>();
-    private ThreeNodeCluster cluster;
     private String endpoint;
 
     /** A line of a program's output. A body is a group and a number that increases within it. */
@@ -150,7 +145,7 @@ class SqsClientsIT {
         awaitMore(producer, "sent");
         producer.finish();
         List<Message> sent = producer.messages("sent");
-        await().atMost(NodeProcess.TIMEOUT)
+        eventually()
                 .untilAsserted(() -> assertThat(worker.messages("received"))
                         .as("%s", worker.diagnostics())
                         .contains(sent.get(sent.size() - 1)));
@@ -159,7 +154,7 @@ class SqsClientsIT {
 
     private static void awaitMore(Program program, String verb) throws IOException {
         int target = program.messages(verb).size() + SENDS_PER_PHASE;
-        await().atMost(NodeProcess.TIMEOUT)
+        eventually()
                 .untilAsserted(() -> assertThat(program.messages(verb))
                         .as("%s", program.diagnostics())
                         .hasSizeGreaterThan(target));
@@ -183,8 +178,7 @@ class SqsClientsIT {
         assertThat(boto3.lines()).contains("hello");
 
         Program consumer = start(node, example("js", "Consumer.create", "example.js"));
-        await().atMost(NodeProcess.TIMEOUT)
-                .untilAsserted(() -> assertThat(consumer.lines()).contains("hello"));
+        eventually().untilAsserted(() -> assertThat(consumer.lines()).contains("hello"));
         consumer.process().destroyForcibly().waitFor();
     }
 
@@ -201,23 +195,22 @@ class SqsClientsIT {
     }
 
     private void startCluster() throws Exception {
-        NodeProcess token = processes.start("token shop send,receive,browse --sqs");
-        assertThat(token.awaitExit()).isZero();
-        token.out().stream().map(line -> line.split("=", 2)).forEach(pair -> credentials.put(pair[0], pair[1]));
+        processes.run("token shop send,receive,browse --sqs").stream()
+                .map(line -> line.split("=", 2))
+                .forEach(pair -> credentials.put(pair[0], pair[1]));
 
-        cluster = new ThreeNodeCluster(processes);
+        cluster.useFixedMembers();
         for (int i = 0; i < 3; i++) {
-            cluster.start(i, cluster.membersCommandLine(i) + " -access=access.txt");
+            cluster.startWith(i, "-access=access.txt");
         }
-        SetupTimeoutException.duringSetup(() -> await().atMost(NodeProcess.TIMEOUT)
-                .untilAsserted(() -> {
-                    for (int i = 0; i < 3; i++) {
-                        assertThat(curl(i, "/readyz")).startsWith("200");
-                        for (String queue : QUEUES) {
-                            assertThat(createQueue(i, queue)).startsWith("200");
-                        }
-                    }
-                }));
+        SetupTimeoutException.duringSetup(() -> eventually().untilAsserted(() -> {
+            for (int i = 0; i < 3; i++) {
+                assertThat(curl(i, "/readyz")).startsWith("200");
+                for (String queue : QUEUES) {
+                    assertThat(createQueue(i, queue)).startsWith("200");
+                }
+            }
+        }));
     }
 
     /** The visibility timeout is short, because the messages of a response that the failover loses wait for it. */
@@ -252,7 +245,7 @@ class SqsClientsIT {
     }
 
     private int leader() {
-        return await("a leader").atMost(NodeProcess.TIMEOUT).until(this::findLeader, node -> node >= 0);
+        return eventually("a leader").until(this::findLeader, node -> node >= 0);
     }
 
     private int findLeader() throws IOException, InterruptedException {
@@ -279,7 +272,7 @@ class SqsClientsIT {
         }
         for (Program client : clients) {
             int before = counts.get(client);
-            await().atMost(NodeProcess.TIMEOUT).untilAsserted(() -> {
+            eventually().untilAsserted(() -> {
                 var streams = client.messages("sent").stream().skip(before).collect(groupingBy(Message::stream));
                 assertThat(streams.values())
                         .as("%s", client.diagnostics())

@@ -1,9 +1,9 @@
 package io.raftqueue.system.delivery;
 
+import static io.raftqueue.system.harness.Waits.eventually;
 import static java.util.stream.Collectors.groupingBy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.Delivery;
 import io.raftqueue.Message;
@@ -13,9 +13,8 @@ import io.raftqueue.RaftQueueClient;
 import io.raftqueue.SendOptions;
 import io.raftqueue.TenantStatus;
 import io.raftqueue.system.harness.Launch;
-import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.Processes;
-import io.raftqueue.system.harness.ThreeNodeCluster;
+import io.raftqueue.system.harness.ProcessCluster;
+import io.raftqueue.system.harness.ThreeNodeFixture;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -30,33 +29,17 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The limits and the order of each tenant, on server processes that are killed, wiped and restored. */
 @Tag("campaign")
-class TenantFaultsIT {
+class TenantFaultsIT extends ThreeNodeFixture {
     private static final int BATCH = 100;
 
-    @RegisterExtension
-    final Processes processes = new Processes();
-
-    private ThreeNodeCluster cluster;
     private int sent;
 
     @BeforeEach
     void startCluster() {
-        cluster = new ThreeNodeCluster(processes).startAll();
-    }
-
-    private RaftQueueClient connect() {
-        return connect(cluster.httpAddress(0), cluster.httpAddress(1), cluster.httpAddress(2));
-    }
-
-    private static RaftQueueClient connect(String... addresses) {
-        return RaftQueueClient.builder()
-                .to(addresses)
-                .timeout(NodeProcess.TIMEOUT)
-                .open();
+        cluster.startAll();
     }
 
     /** No handler returns and no token accrues before the limits are lifted, so each tenant's deliveries are exact. */
@@ -65,8 +48,8 @@ class TenantFaultsIT {
         List<String> held = new CopyOnWriteArrayList<>();
         List<String> paced = new CopyOnWriteArrayList<>();
         var finish = new CountDownLatch(1);
-        try (RaftQueueClient first = connect();
-                RaftQueueClient second = connect()) {
+        try (RaftQueueClient first = cluster.connect();
+                RaftQueueClient second = cluster.connect()) {
             RaftQueue<String> slow = first.queue("slow", String.class);
             RaftQueue<String> rated = first.queue("rated", String.class);
             slow.changeSettings(Map.of("tenantMaxLeased", "2", "tenantMaxMessages", "5", "lease", "1h"));
@@ -81,15 +64,14 @@ class TenantFaultsIT {
             List<String> tenants = new ArrayList<>();
             for (String newcomer : List.of("a", "b", "c", "d")) {
                 if (newcomer.equals("c")) {
-                    cluster.node(cluster.leader()).kill();
+                    cluster.killLeader();
                 }
                 SendOptions options = SendOptions.none().tenant(newcomer);
                 slow.sendAll(Collections.nCopies(5, newcomer), payload -> options);
                 rated.sendAll(Collections.nCopies(5, newcomer), payload -> options);
                 tenants.add(newcomer);
 
-                await().atMost(NodeProcess.TIMEOUT)
-                        .until(() -> Collections.frequency(held, newcomer) >= 2 && paced.contains(newcomer));
+                eventually().until(() -> Collections.frequency(held, newcomer) >= 2 && paced.contains(newcomer));
                 assertThat(held).hasSize(2 * tenants.size());
                 assertThat(paced).isEqualTo(tenants);
                 assertThat(slow.tenants(9)).extracting(TenantStatus::leased).containsOnly(2L);
@@ -103,7 +85,7 @@ class TenantFaultsIT {
             finish.countDown();
             rated.changeSettings(Map.of("tenantRateLimit", ""));
 
-            await().atMost(NodeProcess.TIMEOUT)
+            eventually()
                     .until(() -> slow.tenants(9).isEmpty() && rated.tenants(9).isEmpty());
             assertThat(List.of(held, paced))
                     .allSatisfy(handled -> assertThat(handled).hasSize(5 * tenants.size()));
@@ -114,7 +96,7 @@ class TenantFaultsIT {
     void killsAWipedMemberARestoreAndAnImportKeepEachTenantsOrder() throws Exception {
         List<Integer> consumed = new ArrayList<>();
         List<Integer> rest;
-        try (RaftQueueClient client = connect()) {
+        try (RaftQueueClient client = cluster.connect()) {
             RaftQueue<Integer> orders = client.queue("orders", Integer.class);
             orders.changeSettings(Map.of("lease", "1h"));
             send(orders).get();
@@ -127,36 +109,29 @@ class TenantFaultsIT {
                 batch.get();
             }
             consumed.addAll(consume(orders, 50));
-            cluster.start(leader);
-            cluster.awaitFormed();
+            cluster.rejoin(leader);
 
-            cluster.node(1).kill();
-            Processes.delete(cluster.directory(1));
+            cluster.wipe(1);
             send(orders).get();
-            cluster.start(1);
-            cluster.awaitFormed();
+            cluster.rejoin(1);
             cluster.lead(1);
             consumed.addAll(consume(orders, 50));
 
-            succeeds("backup shop.backup --server=" + cluster.httpAddress(1), Launch.plain());
+            processes.run("backup shop.backup --server=" + cluster.httpAddress(1));
             rest = consume(orders, sent);
         }
         consumed.addAll(rest);
         assertThat(byTenant(consumed))
                 .isEqualTo(byTenant(IntStream.range(0, sent).boxed().toList()));
-        for (int node = 0; node < 3; node++) {
-            cluster.node(node).kill();
-        }
+        cluster.killAll();
 
-        succeeds("restore shop.backup restored", Launch.plain());
-        Path export =
-                Files.write(processes.directory().resolve("orders.json"), succeeds("export restored", Launch.plain()));
-        String address = "localhost:" + processes.freePort();
-        NodeProcess restored = processes.start(
-                "-id=new01 -dir=restored -haddr=" + address + " -members=new01=localhost:" + processes.freePort());
-        await().atMost(NodeProcess.TIMEOUT).until(() -> restored.stat("leader").equals("new01"));
-        succeeds("import --to=copies --server=" + address, Launch.plain().withInput(export));
-        try (RaftQueueClient client = connect(address)) {
+        processes.run("restore shop.backup restored");
+        Path export = Files.write(processes.directory().resolve("orders.json"), processes.run("export restored"));
+        String address = processes.startRestored("restored").http().toString();
+        processes
+                .start("import --to=copies --server=" + address, Launch.plain().withInput(export))
+                .succeeds();
+        try (RaftQueueClient client = ProcessCluster.connect(address)) {
             for (String name : List.of("orders", "copies")) {
                 RaftQueue<Integer> queue = client.queue(name, Integer.class);
                 assertThat(queue.tenants(9)).extracting(TenantStatus::name).containsExactly("large", "small");
@@ -197,11 +172,5 @@ class TenantFaultsIT {
             leased.stream().map(Delivery::ackAsync).toList().forEach(CompletableFuture::join);
         }
         return numbers;
-    }
-
-    private List<String> succeeds(String command, Launch launch) throws InterruptedException {
-        NodeProcess process = processes.start(command, launch);
-        assertThat(process.awaitExit()).as(process::toString).isZero();
-        return process.out();
     }
 }

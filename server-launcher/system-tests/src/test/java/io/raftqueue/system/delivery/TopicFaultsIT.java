@@ -1,17 +1,14 @@
 package io.raftqueue.system.delivery;
 
+import static io.raftqueue.system.harness.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.SendOptions;
 import io.raftqueue.Subscription;
-import io.raftqueue.system.harness.Launch;
-import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.Processes;
-import io.raftqueue.system.harness.ThreeNodeCluster;
-import java.io.File;
+import io.raftqueue.system.harness.ProcessCluster;
+import io.raftqueue.system.harness.ThreeNodeFixture;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -25,25 +22,18 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Topics on server processes that are killed, wiped and restored. */
 @Tag("campaign")
-class TopicFaultsIT {
+class TopicFaultsIT extends ThreeNodeFixture {
     private static final int ROUNDS = Integer.getInteger("queue.rounds", 2);
     private static final int BATCH = 4;
     private static final int IN_FLIGHT = 8;
     private static final int RARE = 20;
     private static final long SEGMENT_BYTES = 17 << 20;
-
-    @RegisterExtension
-    final Processes processes = new Processes();
-
-    private ThreeNodeCluster cluster;
 
     /** The numbers of the messages that were handed to the client, and of those that it has confirmed. */
     private final AtomicInteger started = new AtomicInteger();
@@ -52,18 +42,7 @@ class TopicFaultsIT {
 
     @BeforeEach
     void startCluster() {
-        cluster = new ThreeNodeCluster(processes).startAll();
-    }
-
-    private RaftQueueClient connect() {
-        return connect(cluster.httpAddress(0), cluster.httpAddress(1), cluster.httpAddress(2));
-    }
-
-    private static RaftQueueClient connect(String... addresses) {
-        return RaftQueueClient.builder()
-                .to(addresses)
-                .timeout(NodeProcess.TIMEOUT)
-                .open();
+        cluster.startAll();
     }
 
     /** A call took effect after the messages below {@code from}, and before those from {@code to} on. */
@@ -77,8 +56,8 @@ class TopicFaultsIT {
 
     @Test
     void noPublishIsPartialRepeatedOrReordered() throws Exception {
-        try (RaftQueueClient publisher = connect();
-                RaftQueueClient admin = connect()) {
+        try (RaftQueueClient publisher = cluster.connect();
+                RaftQueueClient admin = cluster.connect()) {
             RaftQueue<String> topic = admin.queue("orders", String.class);
             topic.convertToTopic(List.of(Subscription.of("email"), Subscription.of("billing"), rare("audit")));
             var running = new AtomicBoolean(true);
@@ -119,7 +98,7 @@ class TopicFaultsIT {
         List<Moment> moments = new ArrayList<>();
         for (boolean subscribes : List.of(true, false)) {
             int target = started.get() + 200;
-            await().atMost(NodeProcess.TIMEOUT).until(() -> confirmed.get() >= target || publishing.isDone());
+            eventually().until(() -> confirmed.get() >= target || publishing.isDone());
             if (subscribes == killsFirst) {
                 cluster.node(leader).kill();
             }
@@ -128,48 +107,45 @@ class TopicFaultsIT {
                             ? () -> topic.addSubscription(Subscription.of(queue))
                             : () -> assertThat(topic.removeSubscription(queue)).isTrue()));
         }
-        cluster.start(leader);
-        cluster.awaitFormed();
+        cluster.rejoin(leader);
         return moments;
     }
 
     @Test
     void restartCompactionAWipedMemberAndARestoreLoseNothingAndTheDiskIsFreed() throws Exception {
         List<Integer> rare;
-        try (RaftQueueClient client = connect()) {
+        try (RaftQueueClient client = cluster.connect()) {
             client.queue("orders", String.class)
                     .convertToTopic(List.of(
                             Subscription.of("email"), Subscription.of("billing"), rare("audit"), rare("archive")));
             int published = publish(client, 64 << 10, () -> started.get() < 1_200);
             rare = numbers(0, published, RARE);
-            assertThat(bytesOf(0, "log-")).as("one copy").isLessThan(published * (64L << 10) + 3 * SEGMENT_BYTES);
+            assertThat(cluster.bytesOf(0, "log-"))
+                    .as("one copy")
+                    .isLessThan(published * (64L << 10) + 3 * SEGMENT_BYTES);
             assertThat(drain(client, "email")).isEqualTo(numbers(0, published, 1));
 
-            killAll();
+            cluster.killAll();
             cluster.startAll();
             assertThat(drain(client, "billing")).isEqualTo(numbers(0, published, 1));
-            awaitOnEachNode(node -> bytesOf(node, "carried-") > 0 && bytesOf(node, "log-") < 3 * SEGMENT_BYTES);
+            awaitOnEachNode(
+                    node -> cluster.bytesOf(node, "carried-") > 0 && cluster.bytesOf(node, "log-") < 3 * SEGMENT_BYTES);
 
-            cluster.node(1).kill();
-            Processes.delete(cluster.directory(1));
-            cluster.start(1);
-            cluster.awaitFormed();
+            cluster.wipe(1);
+            cluster.rejoin(1);
             cluster.lead(1);
         }
-        succeeds("backup shop.backup --server=" + cluster.httpAddress(1));
-        try (RaftQueueClient client = connect(cluster.httpAddress(1))) {
+        processes.run("backup shop.backup --server=" + cluster.httpAddress(1));
+        try (RaftQueueClient client = ProcessCluster.connect(cluster.httpAddress(1))) {
             assertThat(drain(client, "audit")).isEqualTo(rare);
             assertThat(drain(client, "archive")).isEqualTo(rare);
         }
-        awaitOnEachNode(node -> bytesOf(node, "carried-") == 0);
+        awaitOnEachNode(node -> cluster.bytesOf(node, "carried-") == 0);
 
-        killAll();
-        succeeds("restore shop.backup restored");
-        String address = "localhost:" + processes.freePort();
-        NodeProcess restored = processes.start(
-                "-id=new01 -dir=restored -haddr=" + address + " -members=new01=localhost:" + processes.freePort());
-        await().atMost(NodeProcess.TIMEOUT).until(() -> restored.stat("leader").equals("new01"));
-        try (RaftQueueClient client = connect(address)) {
+        cluster.killAll();
+        processes.run("restore shop.backup restored");
+        String address = processes.startRestored("restored").http().toString();
+        try (RaftQueueClient client = ProcessCluster.connect(address)) {
             int before = started.get();
             int published = publish(client, 0, () -> started.get() < before + 2 * RARE);
             assertThat(drain(client, "email")).isEqualTo(numbers(before, published, 1));
@@ -178,23 +154,10 @@ class TopicFaultsIT {
         }
     }
 
-    private void killAll() throws InterruptedException {
-        for (int node = 0; node < 3; node++) {
-            cluster.node(node).kill();
-        }
-    }
-
     private static void awaitOnEachNode(IntPredicate condition) {
-        await().atMost(NodeProcess.TIMEOUT)
+        eventually()
                 .pollInterval(Duration.ofMillis(200))
                 .until(() -> IntStream.range(0, 3).allMatch(condition));
-    }
-
-    /** A file that is deleted meanwhile has the length 0. */
-    private long bytesOf(int node, String prefix) {
-        return Stream.of(cluster.directory(node).toFile().listFiles((directory, name) -> name.startsWith(prefix)))
-                .mapToLong(File::length)
-                .sum();
     }
 
     private static Subscription rare(String queue) {
@@ -240,10 +203,5 @@ class TopicFaultsIT {
             queue.poll(1_000, Duration.ZERO).forEach(message -> numbers.add(numberOf(message.payload())));
         }
         return numbers;
-    }
-
-    private void succeeds(String command) throws InterruptedException {
-        NodeProcess process = processes.start(command, Launch.plain());
-        assertThat(process.awaitExit()).as(process::toString).isZero();
     }
 }

@@ -1,14 +1,14 @@
 package io.raftqueue.system.delivery;
 
+import static io.raftqueue.system.harness.NodeProcess.assertStatus;
+import static io.raftqueue.system.harness.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.raftqueue.system.harness.Launch;
 import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.Processes;
-import io.raftqueue.system.harness.ThreeNodeCluster;
+import io.raftqueue.system.harness.ThreeNodeFixture;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,19 +18,14 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests {@code queue work} while its commands, workers and nodes terminate in every way that occurs in production. */
 @Tag("campaign")
-class WorkIT {
-    @RegisterExtension
-    final Processes processes = new Processes();
-
-    private ThreeNodeCluster cluster;
+class WorkIT extends ThreeNodeFixture {
 
     @Test
     void everyMessageIsProcessed() throws Exception {
-        cluster = new ThreeNodeCluster(processes).startAll();
+        cluster.startAll();
         commandsAreKilledAndTheLeaderDies();
         ctrlCLetsCommandsFinish();
         secondSignalReleasesMessagesImmediately();
@@ -54,27 +49,19 @@ class WorkIT {
     }
 
     private void awaitLines(String file, int lines) {
-        await(file).atMost(NodeProcess.TIMEOUT).until(() -> linesOf(file).size() >= lines);
+        eventually(file).until(() -> linesOf(file).size() >= lines);
     }
 
     private void send(String queue, int messages) throws Exception {
         String numbers =
                 IntStream.range(0, messages).mapToObj(Integer::toString).collect(Collectors.joining(","));
-        assertThat(cluster.node(1)
-                        .post("/queues/" + queue + "/messages:batch?timeout=60s", "[" + numbers + "]")
-                        .status())
-                .isEqualTo(201);
+        assertStatus(
+                201, cluster.node(1).post("/queues/" + queue + "/messages:batch?timeout=60s", "[" + numbers + "]"));
     }
 
     private String workCommand(String queue, int parallel, String script) {
-        return "work %s --parallel=%d --server=%s,%s,%s -- ./%s"
-                .formatted(
-                        queue,
-                        parallel,
-                        cluster.httpAddress(0),
-                        cluster.httpAddress(1),
-                        cluster.httpAddress(2),
-                        script);
+        return "work %s --parallel=%d --server=%s -- ./%s"
+                .formatted(queue, parallel, String.join(",", cluster.httpAddresses()), script);
     }
 
     /** Stats are local to a node, so a linearizable read first makes it apply what was done through the others. */
@@ -91,20 +78,15 @@ class WorkIT {
                 "ship.sh",
                 "case $MESSAGE_DELIVERIES$body in 1*[05]) kill -9 $$;; 1*7) exit 3;; esac",
                 "echo $body >> shipped");
-        assertThat(processes
-                        .start("set orders retryDelay=100ms --server=" + cluster.httpAddress(0))
-                        .awaitExit())
-                .isZero();
+        processes.run("set orders retryDelay=100ms --server=" + cluster.httpAddress(0));
         send("orders", 200);
         NodeProcess worker = processes.start(workCommand("orders", 8, "ship.sh"));
         awaitLines("shipped", 40);
-        int leader = cluster.leader();
-        cluster.node(leader).kill();
+        int leader = cluster.killLeader();
         awaitLines("shipped", 100);
         cluster.start(leader);
 
-        await("all shipped")
-                .atMost(NodeProcess.TIMEOUT)
+        eventually("all shipped")
                 .until(() -> linesOf("shipped").stream().distinct().count() == 200);
         assertThat(worker.terminate()).isZero();
         cluster.awaitFormed();
@@ -132,9 +114,7 @@ class WorkIT {
         awaitLines("endless", 3);
         ProcessHandle process = ProcessHandle.of(worker.pid()).orElseThrow();
         process.destroy();
-        await("the first signal")
-                .atMost(NodeProcess.TIMEOUT)
-                .until(() -> worker.err().stream().anyMatch(line -> line.contains("waiting for 3 running")));
+        worker.awaitError("waiting for 3 running");
         Thread.sleep(600); // an earlier signal would count as a repeat of the first
         process.destroy();
 
@@ -145,8 +125,7 @@ class WorkIT {
     }
 
     private void awaitCommandsExited() {
-        await("the commands have exited")
-                .atMost(NodeProcess.TIMEOUT)
+        eventually("the commands have exited")
                 .until(() -> linesOf("endless").stream()
                         .noneMatch(pid -> ProcessHandle.of(Long.parseLong(pid))
                                 .map(ProcessHandle::isAlive)
@@ -163,20 +142,18 @@ class WorkIT {
     }
 
     private void closedTerminalLetsCommandsFinish() throws Exception {
-        var python = List.of("python3", "-c", "import pty, sys; pty.spawn(sys.argv[1:])");
+
         assumeTrue(new ProcessBuilder("python3", "-c", "import pty").start().waitFor() == 0, "there is no python3");
         script("last.sh", "echo $body >> last-begun", "sleep 2", "echo $body >> last-ended");
         send("last", 1);
-        Launch plain = Launch.plain();
+
         NodeProcess terminal = processes.start(
-                workCommand("last", 1, "last.sh"),
-                new Launch(python, plain.environment(), plain.jvmFlags(), plain.program(), plain.endpoint()));
+                workCommand("last", 1, "last.sh"), Launch.plain().onTerminal());
         awaitLines("last-begun", 1);
 
         terminal.kill();
 
-        await("the message is acknowledged")
-                .atMost(NodeProcess.TIMEOUT)
+        eventually("the message is acknowledged")
                 .until(() -> stats("last").path("acked").asInt() == 1);
         assertThat(linesOf("last-ended")).hasSize(1);
     }
@@ -186,8 +163,7 @@ class WorkIT {
         NodeProcess worker =
                 processes.start(workCommand("late", 1, "endless.sh").replace(" -- ", " --timeout=1s -- "));
 
-        await("the message is redelivered")
-                .atMost(NodeProcess.TIMEOUT)
+        eventually("the message is redelivered")
                 .until(() -> stats("late").path("redelivered").asInt() > 0);
         assertThat(worker.terminate()).isZero();
     }
@@ -196,9 +172,7 @@ class WorkIT {
         send("many", 100_000); // more than a move gets through before the signal
         String server = " --server=" + cluster.httpAddress(0);
         NodeProcess move = processes.start("move many moved" + server);
-        await("some are moved")
-                .atMost(NodeProcess.TIMEOUT)
-                .until(() -> stats("moved").path("depth").asInt() > 0);
+        eventually("some are moved").until(() -> stats("moved").path("depth").asInt() > 0);
 
         assertThat(move.terminate()).isEqualTo(143);
 
@@ -220,15 +194,10 @@ class WorkIT {
     private void workerExitsOnBrokenPipe() throws Exception {
         script("say.sh", "until [ $body = 0 ] || [ -e pipe-closed ]; do sleep 0.05; done", "echo $body");
         send("said", 50);
-        Launch plain = Launch.plain();
+
         NodeProcess pipe = processes.start(
                 workCommand("said", 1, "say.sh"),
-                new Launch(
-                        List.of("sh", "-c", "\"$0\" \"$@\" | { head -n 1; exec <&-; touch pipe-closed; }"),
-                        plain.environment(),
-                        plain.jvmFlags(),
-                        plain.program(),
-                        plain.endpoint()));
+                Launch.plain().through("sh", "-c", "\"$0\" \"$@\" | { head -n 1; exec <&-; touch pipe-closed; }"));
 
         assertThat(pipe.awaitExit()).isZero();
 

@@ -1,7 +1,7 @@
 package io.raftqueue.system.delivery;
 
+import static io.raftqueue.system.harness.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
@@ -9,22 +9,19 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.SettingKey;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.Processes;
+import io.raftqueue.system.harness.ProcessFixture;
 import java.nio.file.Files;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** A command that the shutdown of {@code queue work} ends costs its message no delivery, unless it may run only once. */
 @Tag("slow")
 @DisabledOnOs(OS.WINDOWS)
-class WorkShutdownIT {
-    @RegisterExtension
-    final Processes processes = new Processes();
+class WorkShutdownIT extends ProcessFixture {
 
     /** @param signalsAll whether the command gets the signal too, as from systemd, instead of the worker getting a second one */
     @ParameterizedTest
@@ -38,14 +35,12 @@ class WorkShutdownIT {
             exports.send("January");
             Files.writeString(processes.directory().resolve("export.sh"), "echo pid $$\nexec sleep 1000\n");
             NodeProcess worker = processes.start("work exports --server=" + http.address() + " -- sh export.sh");
-            String started = await().atMost(NodeProcess.TIMEOUT)
-                    .until(worker::out, lines -> !lines.isEmpty())
-                    .get(0);
+            String started =
+                    eventually().until(worker::out, lines -> !lines.isEmpty()).get(0);
 
             ProcessHandle process = ProcessHandle.of(worker.pid()).orElseThrow();
             process.destroy();
-            await().atMost(NodeProcess.TIMEOUT)
-                    .until(() -> worker.err().stream().anyMatch(line -> line.contains("waiting for 1 running")));
+            worker.awaitError("waiting for 1 running");
             if (signalsAll) {
                 ProcessHandle.of(Long.parseLong(started.substring("pid ".length())))
                         .orElseThrow()

@@ -1,5 +1,6 @@
 package io.raftqueue.system.disks;
 
+import static io.raftqueue.system.harness.NodeProcess.assertStatus;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
@@ -8,6 +9,8 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.engine.log.LogInspector;
 import io.raftqueue.system.harness.NodeProcess;
+import io.raftqueue.system.harness.NodeSpec;
+import io.raftqueue.system.harness.ProcessFixture;
 import io.raftqueue.system.harness.Processes;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -21,7 +24,6 @@ import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Corrupts a data directory written by the jar, in one place at a time, and starts a node from it. Either every message
@@ -29,16 +31,13 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * {@code -Dqueue.damages=200} for a long run.
  */
 @Tag("machine")
-class DamagedDirectoryIT {
+class DamagedDirectoryIT extends ProcessFixture {
     private static final int DAMAGES = Integer.getInteger("queue.damages", 40);
     private static final long SEED = Long.getLong("queue.seed", 1);
     private static final Duration LIMIT = Duration.ofSeconds(60);
 
     /** Number of rejected directories that are also tested with the jar. Small, because each needs a new JVM. */
     private static final int JAR_RUNS = 3;
-
-    @RegisterExtension
-    final Processes processes = new Processes();
 
     private final List<String> sent = new ArrayList<>();
     private final Random random = new Random(SEED);
@@ -95,23 +94,21 @@ class DamagedDirectoryIT {
 
     /** Uses the jar to write a directory with several segments, a snapshot, and both taken and waiting messages. */
     private Path stoppedNode() throws Exception {
-        NodeProcess node = processes.start("-leader -id=node01 -dir=./node01 -raddr=localhost:%d -haddr=localhost:%d"
-                .formatted(processes.freePort(), processes.freePort()));
-        node.awaitLine("node01 is leader of cluster .*");
+        NodeProcess node = processes.startSingleNode();
         for (int i = 0; i < 150; i++) {
             String message = i + " " + "x".repeat(random.nextInt(i % 10 == 0 ? 400_000 : 2_000));
-            assertThat(node.post("/queues/default/messages", message).status()).isEqualTo(201);
+            assertStatus(201, node.post("/queues/default/messages", message));
             sent.add(message);
             if (i == 100) {
-                assertThat(node.post("/snapshot", "").status()).isEqualTo(204);
+                node.snapshot();
             }
         }
         for (int i = 0; i < 30; i++) {
-            assertThat(node.post("/queues/default/receive", "").status()).isEqualTo(200);
+            assertStatus(200, node.post("/queues/default/receive", ""));
             sent.remove(0);
         }
         assertThat(node.terminate()).isZero();
-        return processes.directory().resolve("node01");
+        return processes.directory().resolve("tmp/node01");
     }
 
     private Path copy(Path from, String name) throws IOException, InterruptedException {
@@ -224,8 +221,8 @@ class DamagedDirectoryIT {
                 .as(scenario)
                 .anyMatch(line -> line.startsWith("DAMAGED: ") && line.contains(directory.toString()));
 
-        NodeProcess node = processes.start("-leader -id=node01 -dir=%s -raddr=localhost:%d -haddr=localhost:%d"
-                .formatted(directory, processes.freePort(), processes.freePort()));
+        NodeProcess node = processes.start("-leader "
+                + NodeSpec.onFreePorts("node01", directory.toString()).flags());
         assertThat(node.awaitExit(LIMIT)).as(scenario).isEqualTo(1);
         assertThat(node.err()).as(scenario).anyMatch(line -> line.contains(directory.toString()));
     }

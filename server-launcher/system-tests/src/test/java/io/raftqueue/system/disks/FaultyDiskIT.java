@@ -1,22 +1,19 @@
 package io.raftqueue.system.disks;
 
+import static io.raftqueue.system.harness.NodeProcess.assertStatus;
+import static io.raftqueue.system.harness.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
-import io.raftqueue.simulation.Prerequisites;
 import io.raftqueue.system.faults.FaultyDisk;
 import io.raftqueue.system.faults.FaultyDisk.Count;
 import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.Processes;
-import io.raftqueue.system.harness.ThreeNodeCluster;
+import io.raftqueue.system.harness.ProcessCluster;
 import io.raftqueue.system.traffic.CheckedClients;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
-import java.util.function.ToIntFunction;
+import java.util.function.IntSupplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -25,14 +22,10 @@ import org.junit.jupiter.params.provider.MethodSource;
  * role by default; use {@code -Dqueue.disks=all} for all. Requires Linux and cc.
  */
 @Tag("machine")
-class FaultyDiskIT {
+class FaultyDiskIT extends DiskFixture {
     private static final boolean ALL = "all".equals(System.getProperty("queue.disks"));
 
-    @RegisterExtension
-    final Processes processes = new Processes();
-
-    private final List<FaultyDisk> disks = new ArrayList<>();
-    private ThreeNodeCluster cluster;
+    private List<FaultyDisk> disks;
     private CheckedClients clients;
 
     enum DiskError {
@@ -49,14 +42,7 @@ class FaultyDiskIT {
     }
 
     private void startCluster() throws Exception {
-        Prerequisites.require(FaultyDisk.isAvailable(), "Linux and a C compiler (cc)");
-        cluster = new ThreeNodeCluster(processes);
-        for (int node = 0; node < 3; node++) {
-            FaultyDisk disk = FaultyDisk.below(cluster.directory(node), processes.directory());
-            cluster.environment(node, disk.environment());
-            disks.add(disk);
-        }
-        cluster.startAll();
+        disks = startOnFaultyDisks();
         assertThat(disks).allSatisfy(disk -> assertThat(disk.processes()).isPositive());
         clients = processes.register(CheckedClients.start(cluster, 2, 20));
         awaitSends(100);
@@ -64,33 +50,31 @@ class FaultyDiskIT {
 
     private void awaitSends(int count) {
         long before = clients.acknowledged();
-        await("sends succeed").atMost(NodeProcess.TIMEOUT).until(() -> clients.acknowledged() > before + count);
+        eventually("sends succeed").until(() -> clients.acknowledged() > before + count);
     }
 
-    private void assertOnlyFaultyNodeExits(ToIntFunction<ThreeNodeCluster> selectNode, DiskError error)
-            throws Exception {
+    private void assertOnlyFaultyNodeExits(IntSupplier selectNode, DiskError error) throws Exception {
         startCluster();
-        int node = selectNode.applyAsInt(cluster);
+        int node = selectNode.getAsInt();
         NodeProcess failing = cluster.node(node);
         error.inject.accept(disks.get(node));
 
-        await("the node reports its failure").atMost(NodeProcess.TIMEOUT).untilAsserted(() -> {
-            assertThat(failing.get("/readyz").status()).isEqualTo(503);
+        eventually("the node reports its failure").untilAsserted(() -> {
+            assertStatus(503, failing.get("/readyz"));
             assertThat(failing.get("/readyz").body()).contains("failed: ").contains("Input/output error");
         });
         awaitSends(100);
         assertThat(failing.awaitExit()).isEqualTo(1);
-        assertThat(failing.err()).anyMatch(line -> line.contains(ThreeNodeCluster.id(node) + " stopped: "));
+        assertThat(failing.err()).anyMatch(line -> line.contains(ProcessCluster.id(node) + " stopped: "));
         assertThat(disks.get(node).count(error.count)).isPositive();
 
         disks.get(node).heal();
-        cluster.start(node);
-        cluster.awaitFormed();
+        cluster.rejoin(node);
         awaitSends(100);
         assertThat(clients.drainAndCheck(node))
                 .as("%s, %s", clients, disks.get(node))
                 .isEmpty();
-        System.out.println(error + " on " + ThreeNodeCluster.id(node) + ": " + clients);
+        System.out.println(error + " on " + ProcessCluster.id(node) + ": " + clients);
     }
 
     static List<DiskError> errorsOfAFollower() {
@@ -104,13 +88,13 @@ class FaultyDiskIT {
     @ParameterizedTest
     @MethodSource("errorsOfAFollower")
     void followerWithDiskErrorsExitsWithClearMessage(DiskError error) throws Exception {
-        assertOnlyFaultyNodeExits(cluster -> (cluster.leader() + 1) % 3, error);
+        assertOnlyFaultyNodeExits(() -> (cluster.leader() + 1) % 3, error);
     }
 
     @ParameterizedTest
     @MethodSource("errorsOfALeader")
     void leaderWithDiskErrorsExitsWithClearMessage(DiskError error) throws Exception {
-        assertOnlyFaultyNodeExits(ThreeNodeCluster::leader, error);
+        assertOnlyFaultyNodeExits(cluster::leader, error);
     }
 
     @Test
@@ -121,20 +105,12 @@ class FaultyDiskIT {
         for (int node = 0; node < 3; node++) {
             // Large enough that new segments are also created with short writes.
             for (int i = 0; i < 15; i++) {
-                assertThat(cluster.node(node)
-                                .post("/queues/bulk/messages", "x".repeat(300_000))
-                                .status())
-                        .isEqualTo(201);
+                assertStatus(201, cluster.node(node).post("/queues/bulk/messages", "x".repeat(300_000)));
             }
-            assertThat(cluster.node(node).post("/snapshot", "").status()).isEqualTo(204);
+            cluster.node(node).snapshot();
         }
-        for (int node = 0; node < 3; node++) {
-            cluster.node(node).kill();
-        }
-        for (int node = 0; node < 3; node++) {
-            cluster.start(node);
-        }
-        cluster.awaitFormed();
+        cluster.killAll();
+        cluster.startAll();
         awaitSends(100);
         assertThat(clients.drainAndCheck(1)).as("%s", clients).isEmpty();
         System.out.println("short writes, killed, restarted: " + clients);

@@ -1,28 +1,23 @@
 package io.raftqueue.system.disks;
 
+import static io.raftqueue.system.harness.NodeProcess.assertStatus;
+import static io.raftqueue.system.harness.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.internal.engine.log.LogInspector;
 import io.raftqueue.server.client.NodeClient.Response;
-import io.raftqueue.simulation.Prerequisites;
 import io.raftqueue.simulation.SmallDisk;
 import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.Processes;
-import io.raftqueue.system.harness.ThreeNodeCluster;
+import io.raftqueue.system.harness.ProcessCluster;
 import io.raftqueue.system.traffic.CheckedClients;
 import java.io.IOException;
-import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -33,17 +28,13 @@ import org.junit.jupiter.params.provider.MethodSource;
  * and python3.
  */
 @Tag("machine")
-class FullDiskIT {
+class FullDiskIT extends DiskFixture {
     private static final String SELECTION = "queue.disks";
     private static final int MEGABYTES = 300;
     private static final List<Integer> ALL = List.of(0, 1, 2);
     private static final String BULK = "x".repeat(500_000);
 
-    @RegisterExtension
-    final Processes processes = new Processes();
-
-    private final List<SmallDisk> disks = new ArrayList<>();
-    private ThreeNodeCluster cluster;
+    private List<SmallDisk> disks;
     private CheckedClients clients;
 
     enum Level {
@@ -56,14 +47,7 @@ class FullDiskIT {
     }
 
     private void startCluster() throws Exception {
-        Prerequisites.require(SmallDisk.canLosePower(), "root, loop devices and python3");
-        cluster = new ThreeNodeCluster(processes);
-        for (int node = 0; node < 3; node++) {
-            Path image = processes.directory().resolve(ThreeNodeCluster.id(node) + ".img");
-            disks.add(processes.register(
-                    SmallDisk.mount(SmallDisk.Kind.EXT4, image, cluster.directory(node), MEGABYTES)));
-        }
-        cluster.startAll();
+        disks = startOnSmallDisks(MEGABYTES);
         clients = processes.register(CheckedClients.start(cluster, 2, 20));
         awaitSends();
     }
@@ -79,33 +63,29 @@ class FullDiskIT {
             long watermark = disk.totalBytes() / 20;
             disk.fillUpTo(level == Level.LAST_BLOCK ? 0 : watermark - (1 << 20));
             assertThat(disk.usableBytes())
-                    .as("free on %s", ThreeNodeCluster.id(node))
+                    .as("free on %s", ProcessCluster.id(node))
                     .isLessThan(watermark);
         }
     }
 
     private void awaitSends() {
         long before = clients.acknowledged();
-        await("sends succeed").atMost(NodeProcess.TIMEOUT).until(() -> clients.acknowledged() > before + 100);
+        eventually("sends succeed").until(() -> clients.acknowledged() > before + 100);
     }
 
     /** Waits until every node rejects sends, and checks that nothing is acknowledged afterwards. */
     private void awaitRejections() throws InterruptedException {
-        await("507 on every node").atMost(NodeProcess.TIMEOUT).untilAsserted(() -> {
+        eventually("507 on every node").untilAsserted(() -> {
             for (int node = 0; node < 3; node++) {
                 Response response = cluster.node(node).post("/queues/probe/messages?timeout=2s", "probe");
                 assertThat(response.status()).as("%s", response).isEqualTo(507);
                 assertThat(response.body()).contains("urn:raftqueue:not-applied:storage-full");
             }
         });
-        pause(4_000); // let sends that were already in flight complete
+        Thread.sleep(4_000); // let sends that were already in flight complete
         long acknowledged = clients.acknowledged();
-        pause(2_000);
+        Thread.sleep(2_000);
         assertThat(clients.acknowledged()).as("nothing is acknowledged").isEqualTo(acknowledged);
-    }
-
-    private static void pause(long millis) throws InterruptedException {
-        new CountDownLatch(1).await(millis, TimeUnit.MILLISECONDS);
     }
 
     /**
@@ -116,29 +96,20 @@ class FullDiskIT {
         awaitSends();
         assertThat(clients.drainAndCheck(2)).as("%s", clients).isEmpty();
         System.out.println(clients);
-        await("all nodes have the same applied index")
-                .atMost(NodeProcess.TIMEOUT)
-                .until(() -> applied().size() == 1);
-        await("all nodes are ready").atMost(NodeProcess.TIMEOUT).untilAsserted(() -> {
+        eventually("all nodes have the same applied index")
+                .until(() -> cluster.stats().agreeOn("applied_index"));
+        eventually("all nodes are ready").untilAsserted(() -> {
             for (int node = 0; node < 3; node++) {
                 Response ready = cluster.node(node).get("/readyz");
                 assertThat(ready.status()).as("%s", ready).isEqualTo(200);
             }
         });
         for (int node = 0; node < 3; node++) {
-            assertThat(cluster.node(node).terminate()).isZero();
+            cluster.stop(node);
             LogInspector.Report report =
                     LogInspector.of(cluster.directory(node)).verify();
             assertThat(report.intact()).as("%s", report.lines()).isTrue();
         }
-    }
-
-    private Set<String> applied() throws InterruptedException {
-        var indexes = new TreeSet<String>();
-        for (int node = 0; node < 3; node++) {
-            indexes.add(cluster.node(node).stat("applied_index"));
-        }
-        return indexes;
     }
 
     /** Sends messages of half a megabyte and returns the response statuses. */
@@ -171,12 +142,9 @@ class FullDiskIT {
                 assertThat(response.body()).contains("urn:raftqueue:not-applied:storage-full");
             });
         }
-        assertThat(fullNode.get("/readyz").status()).isEqualTo(503);
+        assertStatus(503, fullNode.get("/readyz"));
         disks.get(full).free();
-        await("the node catches up")
-                .atMost(NodeProcess.TIMEOUT)
-                .untilAsserted(
-                        () -> assertThat(fullNode.get("/readyz").status()).isEqualTo(200));
+        fullNode.awaitReady();
         finish();
     }
 
@@ -190,7 +158,7 @@ class FullDiskIT {
         fill(List.of(full), level);
 
         // The leader keeps its role for a few seconds in case space is freed.
-        await("another node is leader").atMost(NodeProcess.TIMEOUT).until(() -> cluster.leader() != full);
+        eventually("another node is leader").until(() -> cluster.leader() != full);
         assertThat(sendBulk(1, ALL)).containsExactly(201);
         awaitSends();
         disks.get(full).free();
@@ -255,9 +223,8 @@ class FullDiskIT {
 
         cluster.node(leader).kill();
         int other = (leader + 1) % 3;
-        await("another node is leader")
-                .atMost(NodeProcess.TIMEOUT)
-                .until(() -> List.of(ThreeNodeCluster.id(other), ThreeNodeCluster.id((leader + 2) % 3))
+        eventually("another node is leader")
+                .until(() -> List.of(ProcessCluster.id(other), ProcessCluster.id((leader + 2) % 3))
                         .contains(cluster.node(other).stat("leader")));
         assertThat(clients.drainAndCheck(other)).as("%s", clients).isEmpty();
     }

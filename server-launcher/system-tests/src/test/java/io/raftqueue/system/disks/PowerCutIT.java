@@ -1,26 +1,18 @@
 package io.raftqueue.system.disks;
 
+import static io.raftqueue.system.harness.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
-import io.raftqueue.simulation.Prerequisites;
 import io.raftqueue.simulation.SmallDisk;
-import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.Processes;
-import io.raftqueue.system.harness.ThreeNodeCluster;
+import io.raftqueue.system.harness.ProcessCluster;
 import io.raftqueue.system.traffic.CheckedClients;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Simulates power failures under load: the nodes' file systems are shut down without a flush, the processes are killed,
@@ -29,7 +21,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * all three; use {@code -Dqueue.powercuts=30} for a long run. Requires root, loop devices and python3.
  */
 @Tag("strict")
-class PowerCutIT {
+class PowerCutIT extends DiskFixture {
     private static final int CUTS = Integer.getInteger("queue.powercuts", 2);
     private static final long SEED = Long.getLong("queue.seed", 1);
     private static final int MEGABYTES = 400;
@@ -37,33 +29,22 @@ class PowerCutIT {
     /** Minimum rate of acknowledged sends per second right before each cut. */
     private static final int RATE = Boolean.getBoolean("queue.strict") ? 100 : 20;
 
-    @RegisterExtension
-    final Processes processes = new Processes();
-
-    private final List<SmallDisk> disks = new ArrayList<>();
+    private List<SmallDisk> disks;
     private final Random random = new Random(SEED);
 
     @Test
     void everyNodeStartsAndNothingAcknowledgedIsLost() throws Exception {
-        Prerequisites.require(SmallDisk.canLosePower(), "root, loop devices and python3");
-        var cluster = new ThreeNodeCluster(processes);
-        for (int node = 0; node < 3; node++) {
-            Path image = processes.directory().resolve(ThreeNodeCluster.id(node) + ".img");
-            disks.add(processes.register(
-                    SmallDisk.mount(SmallDisk.Kind.EXT4, image, cluster.directory(node), MEGABYTES)));
-        }
-        cluster.startAll();
+        disks = startOnSmallDisks(MEGABYTES);
         var clients = CheckedClients.start(cluster, 3, 5);
         try {
             for (int cut = 0; cut < CUTS; cut++) {
-                List<Integer> victims = victims(cut, cluster);
-                long afterSnapshot = cut % 3 == 1 ? snapshots(cluster) : 0;
+                List<Integer> victims = victims(cut);
+                long afterSnapshot = cut % 3 == 1 ? snapshots() : 0;
                 int rate = awaitRate(clients);
                 long before = clients.acknowledged();
-                cut(cluster, victims);
-                restart(cluster, victims);
-                await("sends resume after cut %d of %s (seed %d)".formatted(cut + 1, victims, SEED))
-                        .atMost(NodeProcess.TIMEOUT)
+                cut(victims);
+                restart(victims);
+                eventually("sends resume after cut %d of %s (seed %d)".formatted(cut + 1, victims, SEED))
                         .until(() -> clients.acknowledged() > before + RATE);
                 System.out.printf(
                         "cut %d of nodes %s at %d acks/s%s; %s%n",
@@ -83,7 +64,7 @@ class PowerCutIT {
     }
 
     /** Cycles through one follower, all three nodes, and the leader. */
-    private List<Integer> victims(int cut, ThreeNodeCluster cluster) {
+    private List<Integer> victims(int cut) {
         int leader = cluster.leader();
         return switch (cut % 3) {
             case 0 -> List.of((leader + 1 + random.nextInt(2)) % 3);
@@ -93,37 +74,32 @@ class PowerCutIT {
     }
 
     /** Takes a snapshot on every node, then waits 5 to 8 seconds, during which segments are deleted. */
-    private long snapshots(ThreeNodeCluster cluster) throws IOException, InterruptedException {
+    private long snapshots() throws IOException, InterruptedException {
         for (int node = 0; node < 3; node++) {
-            assertThat(cluster.node(node).post("/snapshot", "").status()).isEqualTo(204);
+            cluster.node(node).snapshot();
         }
         long millis = 5_000L + random.nextInt(3_000);
-        pause(millis);
+        Thread.sleep(millis);
         return millis;
     }
 
-    private static void pause(long millis) throws InterruptedException {
-        new CountDownLatch(1).await(millis, TimeUnit.MILLISECONDS);
-    }
-
     private int awaitRate(CheckedClients clients) throws InterruptedException {
-        pause(random.nextInt(1_000));
-        return await("%d acknowledged sends a second (seed %d)".formatted(RATE, SEED))
-                .atMost(NodeProcess.TIMEOUT)
+        Thread.sleep(random.nextInt(1_000));
+        return eventually("%d acknowledged sends a second (seed %d)".formatted(RATE, SEED))
                 .pollInterval(Duration.ofMillis(20))
                 .until(clients::acknowledgedPerSecond, rate -> rate >= RATE);
     }
 
     /** Cuts the disks at the same instant. The processes may run a moment longer and see the errors. */
-    private void cut(ThreeNodeCluster cluster, List<Integer> victims) throws IOException, InterruptedException {
+    private void cut(List<Integer> victims) throws IOException, InterruptedException {
         SmallDisk.cut(victims.stream().map(disks::get).toList());
-        pause(random.nextBoolean() ? 0 : random.nextInt(300));
+        Thread.sleep(random.nextBoolean() ? 0 : random.nextInt(300));
         for (int victim : victims) {
             cluster.node(victim).kill();
         }
     }
 
-    private void restart(ThreeNodeCluster cluster, List<Integer> victims) {
+    private void restart(List<Integer> victims) {
         for (int victim : victims) {
             try {
                 disks.get(victim).unmount();
@@ -136,7 +112,7 @@ class PowerCutIT {
         cluster.awaitFormed();
         for (int victim : victims) {
             assertThat(cluster.node(victim).isAlive())
-                    .as("%s starts (seed %d): %s", ThreeNodeCluster.id(victim), SEED, cluster.node(victim))
+                    .as("%s starts (seed %d): %s", ProcessCluster.id(victim), SEED, cluster.node(victim))
                     .isTrue();
         }
     }

@@ -1,24 +1,18 @@
 package io.raftqueue.system.disks;
 
+import static io.raftqueue.system.harness.NodeProcess.assertStatus;
+import static io.raftqueue.system.harness.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
-import io.raftqueue.simulation.Prerequisites;
 import io.raftqueue.system.faults.FaultyDisk;
-import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.Processes;
-import io.raftqueue.system.harness.ThreeNodeCluster;
 import io.raftqueue.system.traffic.Load;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -30,7 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * measures both; {@code -Dqueue.drill.rounds=10} runs ten of each instead of one.
  */
 @EnabledOnOs(OS.LINUX)
-class SlowDiskIT {
+class SlowDiskIT extends DiskFixture {
     private static final int TURNS = Integer.getInteger("queue.drill.rounds", 1);
     private static final Duration SLOW = Duration.ofMillis(300);
     private static final int CLIENTS = 8;
@@ -39,10 +33,7 @@ class SlowDiskIT {
     private static final int STEPS_BESIDE_HANGING_DISK = 15;
     private static final int SENDS_PER_STEP = 100;
 
-    @RegisterExtension
-    final Processes processes = new Processes();
-
-    private final List<FaultyDisk> disks = new ArrayList<>();
+    private List<FaultyDisk> disks;
 
     private record Measurement(double healthy, double slow, long healthyGap, long slowGap) {
         @Override
@@ -52,36 +43,23 @@ class SlowDiskIT {
         }
     }
 
-    private ThreeNodeCluster cluster() throws Exception {
-        Prerequisites.require(FaultyDisk.isAvailable(), "Linux and a C compiler (cc)");
-        var cluster = new ThreeNodeCluster(processes);
-        for (int node = 0; node < 3; node++) {
-            disks.add(FaultyDisk.below(cluster.directory(node), processes.directory()));
-            cluster.environment(node, disks.get(node).environment());
-        }
-        return cluster.startAll();
-    }
-
     /** The disk stays blocked throughout, so a send that waited for it would never be acknowledged. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     @Tag("gate")
     void sendsDoNotWaitForHangingDisk(boolean ofLeader) throws Exception {
-        ThreeNodeCluster cluster = cluster();
+        disks = startOnFaultyDisks();
         int hanging = (cluster.leader() + (ofLeader ? 0 : 1)) % 3;
         List<Integer> healthy = List.of((hanging + 1) % 3, (hanging + 2) % 3);
         FaultyDisk disk = disks.get(hanging).hangFsync();
 
         Load load = Load.on(cluster, healthy, CLIENTS, 0);
         try (load) {
-            await("a blocked fsync")
-                    .atMost(NodeProcess.TIMEOUT)
-                    .until(() -> disk.count(FaultyDisk.Count.HUNG_FSYNCS) > 0);
+            eventually("a blocked fsync").until(() -> disk.count(FaultyDisk.Count.HUNG_FSYNCS) > 0);
             // In steps, so that the timeout bounds a standstill and not the rate.
             for (int step = 0; step < STEPS_BESIDE_HANGING_DISK; step++) {
                 int wanted = load.count() + SENDS_PER_STEP;
-                await("acknowledged sends beside the hanging disk")
-                        .atMost(NodeProcess.TIMEOUT)
+                eventually("acknowledged sends beside the hanging disk")
                         .pollInterval(Duration.ofMillis(10))
                         .until(load::count, count -> count >= wanted);
             }
@@ -90,10 +68,7 @@ class SlowDiskIT {
         // With another member gone, nothing commits unless this one has caught up.
         disk.heal();
         cluster.node(healthy.get(0)).kill();
-        assertThat(cluster.node(hanging)
-                        .post("/queues/other/messages?timeout=60s", "1")
-                        .status())
-                .isEqualTo(201);
+        assertStatus(201, cluster.node(hanging).post("/queues/other/messages?timeout=60s", "1"));
         assertThat(load.drainAndCheck(cluster, List.of(hanging, healthy.get(1)), 2))
                 .isEmpty();
     }
@@ -101,11 +76,11 @@ class SlowDiskIT {
     @Test
     @Tag("strict")
     void slowFollowerDiskDoesNotSlowSends() throws Exception {
-        ThreeNodeCluster cluster = cluster();
+        disks = startOnFaultyDisks();
         int leader = cluster.leader();
         int slow = (leader + 1) % 3;
 
-        Measurement measured = measure(cluster, slow, List.of(leader, (leader + 2) % 3));
+        Measurement measured = measure(slow, List.of(leader, (leader + 2) % 3));
         System.out.println("300 ms for each fsync of a follower: " + measured);
 
         assertThat(cluster.leader()).as("no election").isEqualTo(leader);
@@ -117,29 +92,29 @@ class SlowDiskIT {
     @Test
     @Tag("strict")
     void sendsContinueWithSlowLeaderDisk() throws Exception {
-        ThreeNodeCluster cluster = cluster();
+        disks = startOnFaultyDisks();
         int leader = cluster.leader();
 
-        Measurement measured = measure(cluster, leader, List.of((leader + 1) % 3, (leader + 2) % 3));
+        Measurement measured = measure(leader, List.of((leader + 1) % 3, (leader + 2) % 3));
         System.out.println("300 ms for each fsync of the leader: " + measured);
 
         assertThat(measured.slow).as("sends continue").isPositive();
     }
 
-    private Measurement measure(ThreeNodeCluster cluster, int slow, List<Integer> loadedNodes) throws Exception {
+    private Measurement measure(int slow, List<Integer> loadedNodes) throws Exception {
         int fsyncsBefore = disks.get(slow).count(FaultyDisk.Count.SLOWED_FSYNCS);
         double healthyRate = 0;
         double slowRate = 0;
         long healthyGap = 0;
         long slowGap = 0;
         try (Load load = Load.on(cluster, loadedNodes, CLIENTS, 0)) {
-            pause(3); // warm up
+            TimeUnit.SECONDS.sleep(3); // warm up
             for (int turn = 0; turn < TURNS; turn++) {
                 long from = System.nanoTime();
-                pause(3);
+                TimeUnit.SECONDS.sleep(3);
                 long switched = System.nanoTime();
                 disks.get(slow).slowFsync(SLOW);
-                pause(3);
+                TimeUnit.SECONDS.sleep(3);
                 long to = System.nanoTime();
                 disks.get(slow).heal();
                 healthyRate += load.perSecond(from, switched) / TURNS;
@@ -153,9 +128,5 @@ class SlowDiskIT {
                 .as("fsyncs of the slow disk")
                 .isGreaterThan(fsyncsBefore);
         return new Measurement(healthyRate, slowRate, healthyGap, slowGap);
-    }
-
-    private static void pause(int seconds) throws InterruptedException {
-        new CountDownLatch(1).await(seconds, TimeUnit.SECONDS);
     }
 }

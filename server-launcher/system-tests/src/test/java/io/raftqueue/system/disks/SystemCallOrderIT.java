@@ -1,7 +1,8 @@
 package io.raftqueue.system.disks;
 
+import static io.raftqueue.system.harness.NodeProcess.assertStatus;
+import static io.raftqueue.system.harness.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.internal.base.wire.WireReader;
 import io.raftqueue.internal.engine.consensus.RaftMessage;
@@ -13,8 +14,7 @@ import io.raftqueue.simulation.Prerequisites;
 import io.raftqueue.system.faults.SystemCalls;
 import io.raftqueue.system.faults.SystemCalls.Call;
 import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.Processes;
-import io.raftqueue.system.harness.ThreeNodeCluster;
+import io.raftqueue.system.harness.ThreeNodeFixture;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -25,19 +25,21 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Uses strace on a running node to check that durable state is fsynced before any peer or client is told about it. */
 @Tag("machine")
-class SystemCallOrderIT {
+class SystemCallOrderIT extends ThreeNodeFixture {
     private static final String SEGMENT = "log-\\d+\\.seg";
     private static final String TERM_AND_VOTE = "raft-state";
     private static final int RECORD_HEADER = 36;
 
-    @RegisterExtension
-    final Processes processes = new Processes();
+    @BeforeEach
+    void requireStrace() throws Exception {
+        Prerequisites.require(SystemCalls.isAvailable(), "strace and permission to use it");
+    }
 
     private SystemCalls trace(NodeProcess node) throws IOException, InterruptedException {
         return processes.register(
@@ -118,14 +120,14 @@ class SystemCallOrderIT {
 
     @Test
     void anEntryIsForcedBeforeTheFollowerAcknowledgesIt() throws Exception {
-        Prerequisites.require(SystemCalls.isAvailable(), "strace and permission to use it");
-        var cluster = new ThreeNodeCluster(processes).startAll();
+
+        cluster.startAll();
         int leader = cluster.leader();
         // Every send must need the traced follower, or it could fall behind and acknowledge many entries at once.
         cluster.node((leader + 2) % 3).kill();
         SystemCalls trace = trace(cluster.node((leader + 1) % 3));
         for (int i = 0; i < 100; i++) {
-            assertThat(cluster.send(leader, "m" + i).status()).isEqualTo(201);
+            cluster.store(leader, "m" + i);
         }
         List<Call> calls = trace.stop();
 
@@ -146,8 +148,8 @@ class SystemCallOrderIT {
 
     @Test
     void termAndVoteAreForcedBeforeVoteIsGrantedOrRequested() throws Exception {
-        Prerequisites.require(SystemCalls.isAvailable(), "strace and permission to use it");
-        var cluster = new ThreeNodeCluster(processes).startAll();
+
+        cluster.startAll();
         int leader = cluster.leader();
         List<SystemCalls> both = List.of(trace(cluster.node((leader + 1) % 3)), trace(cluster.node((leader + 2) % 3)));
         cluster.node(leader).kill();
@@ -188,21 +190,13 @@ class SystemCallOrderIT {
         return first;
     }
 
-    private NodeProcess startSingleNode() {
-        NodeProcess node =
-                processes.start("-leader -id=node01 -dir=./tmp/node01 -raddr=localhost:%d -haddr=localhost:%d"
-                        .formatted(processes.freePort(), processes.freePort()));
-        return node.awaitLine("node01 is leader of cluster .*");
-    }
-
     @Test
     void entryIsForcedBeforeClientResponse() throws Exception {
-        Prerequisites.require(SystemCalls.isAvailable(), "strace and permission to use it");
-        NodeProcess node = startSingleNode();
+
+        NodeProcess node = processes.startSingleNode();
         SystemCalls trace = trace(node);
         for (int i = 0; i < 100; i++) {
-            assertThat(node.post("/send", ThreeNodeCluster.comment("m" + i)).status())
-                    .isEqualTo(201);
+            assertStatus(201, node.send("m" + i));
         }
         node.get("/livez"); // a response can arrive before strace has recorded the end of its write
         List<Call> calls = trace.stop();
@@ -226,17 +220,17 @@ class SystemCallOrderIT {
 
     @Test
     void snapshotAndRenameAreForcedBeforeOlderFilesAreDeleted() throws Exception {
-        Prerequisites.require(SystemCalls.isAvailable(), "strace and permission to use it");
-        NodeProcess node = startSingleNode();
+
+        NodeProcess node = processes.startSingleNode();
         String message = "x".repeat(20_000);
         for (int i = 0; i < 1_500; i++) { // fills several segments; Raft itself retains the last 1,000 entries
-            assertThat(node.post("/queues/default/messages", message).status()).isEqualTo(201);
+            assertStatus(201, node.post("/queues/default/messages", message));
         }
         SystemCalls trace = trace(node);
         while (node.post("/queues/default/receive?max=100", "").status() == 200) {}
-        assertThat(node.post("/snapshot", "").status()).isEqualTo(204);
+        node.snapshot();
         Path first = processes.directory().resolve("tmp/node01/log-000000000001.seg");
-        await("a segment is deleted").atMost(NodeProcess.TIMEOUT).until(() -> !Files.exists(first));
+        eventually("a segment is deleted").until(() -> !Files.exists(first));
         List<Call> calls = trace.stop();
 
         List<Call> renames = calls.stream()

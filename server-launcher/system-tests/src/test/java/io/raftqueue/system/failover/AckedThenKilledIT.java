@@ -3,29 +3,24 @@ package io.raftqueue.system.failover;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.raftqueue.system.harness.Processes;
-import io.raftqueue.system.harness.ThreeNodeCluster;
+import io.raftqueue.system.harness.ThreeNodeFixture;
 import io.raftqueue.system.harness.Timings;
 import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Kills the leader right after a send is acknowledged and immediately reads from another node, which must return
  * exactly that message. Runs three rounds by default; use {@code -Dqueue.drill.rounds=200} for a long run.
  */
 @Tag("campaign")
-class AckedThenKilledIT {
+class AckedThenKilledIT extends ThreeNodeFixture {
     private static final int ROUNDS = Integer.getInteger("queue.drill.rounds", 3);
     private static final long SEED = Long.getLong("queue.seed", 1);
 
-    @RegisterExtension
-    final Processes processes = new Processes();
-
     @Test
     void acknowledgedMessageSurvivesLeaderKill() throws Exception {
-        var cluster = new ThreeNodeCluster(processes).startAll();
+        cluster.startAll();
         var random = new Random(SEED);
         var readLatencies = new Timings();
 
@@ -62,8 +57,7 @@ class AckedThenKilledIT {
                 System.out.println(
                         "kill -9 of the leader after an ack, to the message read elsewhere: " + readLatencies);
             }
-            cluster.start(leader);
-            cluster.awaitFormed();
+            cluster.rejoin(leader);
         }
     }
 }

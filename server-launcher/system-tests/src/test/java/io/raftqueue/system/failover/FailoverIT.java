@@ -1,24 +1,22 @@
 package io.raftqueue.system.failover;
 
+import static io.raftqueue.system.harness.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
-import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.Processes;
-import io.raftqueue.system.harness.ThreeNodeCluster;
+import io.raftqueue.system.harness.ProcessCluster;
+import io.raftqueue.system.harness.ThreeNodeFixture;
 import io.raftqueue.system.harness.Timings;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Measures the failover time, from killing or freezing the leader to the first acknowledged send. Runs three failovers
  * by default; use {@code -Dqueue.failovers=10} for a long run.
  */
 @Tag("strict")
-class FailoverIT {
+class FailoverIT extends ThreeNodeFixture {
     private static final int FAILOVERS = Integer.getInteger("queue.failovers", 3);
 
     private static final int FREEZES = FAILOVERS > 3 ? FAILOVERS : 1;
@@ -26,14 +24,11 @@ class FailoverIT {
     /** Whether to use the bounds for an idle machine instead of those for a busy one. */
     private static final boolean STRICT = Boolean.getBoolean("queue.strict");
 
-    @RegisterExtension
-    final Processes processes = new Processes();
-
     /** Returns the milliseconds until a send through this node is acknowledged. A retry could store it twice. */
-    private static long millisToAck(ThreeNodeCluster cluster, int node, String content) throws Exception {
+    private long millisToAck(int node, String content) throws Exception {
         long start = System.nanoTime();
         int status = cluster.node(node)
-                .post("/send?timeout=60s", ThreeNodeCluster.comment(content))
+                .post("/send?timeout=60s", ProcessCluster.comment(content))
                 .status();
         assertThat(status).isEqualTo(201);
         return (System.nanoTime() - start) / 1_000_000;
@@ -41,20 +36,19 @@ class FailoverIT {
 
     @Test
     void killedLeader() throws Exception {
-        var cluster = new ThreeNodeCluster(processes).startAll();
+        cluster.startAll();
         var timings = new Timings();
 
         for (int i = 0; i < FAILOVERS; i++) {
             int leader = cluster.leader();
             int other = (leader + 1) % 3;
             cluster.node(leader).kill();
-            timings.add(millisToAck(cluster, other, "after failover " + i));
+            timings.add(millisToAck(other, "after failover " + i));
             int lines = cluster.node(other).out().size();
             assertThat(lines)
                     .as("start and failovers, lines: %s", cluster.node(other))
                     .isLessThanOrEqualTo(12 + 4 * i);
-            cluster.start(leader);
-            cluster.awaitFormed();
+            cluster.rejoin(leader);
         }
 
         System.out.println("kill -9 of the leader to the first acknowledged send: " + timings);
@@ -64,7 +58,7 @@ class FailoverIT {
 
     @Test
     void frozenLeader() throws Exception {
-        var cluster = new ThreeNodeCluster(processes).startAll();
+        cluster.startAll();
         var timings = new Timings();
         List<String> sent = new ArrayList<>();
 
@@ -72,10 +66,9 @@ class FailoverIT {
             int leader = cluster.leader();
             sent.add("while it is frozen, " + i);
             cluster.node(leader).freeze();
-            timings.add(millisToAck(cluster, (leader + 1 + i % 2) % 3, sent.get(i)));
+            timings.add(millisToAck((leader + 1 + i % 2) % 3, sent.get(i)));
             cluster.node(leader).thaw();
-            await("the old leader becomes a follower")
-                    .atMost(NodeProcess.TIMEOUT)
+            eventually("the old leader becomes a follower")
                     .until(() -> cluster.node(leader).stat("state").equals("Follower"));
         }
 

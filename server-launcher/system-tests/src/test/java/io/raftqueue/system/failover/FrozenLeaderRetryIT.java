@@ -1,5 +1,6 @@
 package io.raftqueue.system.failover;
 
+import static io.raftqueue.system.harness.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -12,8 +13,8 @@ import io.raftqueue.Role;
 import io.raftqueue.server.client.NodeClient.Response;
 import io.raftqueue.simulation.FifoChecker;
 import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.Processes;
-import io.raftqueue.system.harness.ThreeNodeCluster;
+import io.raftqueue.system.harness.ProcessCluster;
+import io.raftqueue.system.harness.ThreeNodeFixture;
 import io.raftqueue.system.harness.Timings;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -39,7 +40,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * The leader is frozen (SIGSTOP) with calls in flight on every member, some of which time out. The library retries them
@@ -51,7 +51,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * <p>Runs two rounds by default; use {@code -Dqueue.drill.rounds=200} for a long run.
  */
 @Tag("gate")
-class FrozenLeaderRetryIT {
+class FrozenLeaderRetryIT extends ThreeNodeFixture {
     private static final int ROUNDS = Integer.getInteger("queue.drill.rounds", 2);
     private static final long SEED = Long.getLong("queue.seed", 1);
     private static final Duration SHORT = Duration.ofMillis(300);
@@ -61,9 +61,6 @@ class FrozenLeaderRetryIT {
     private static final Duration HTTP_GRACE = Duration.ofSeconds(5);
 
     private static final int CONCURRENT_SENDS = 16;
-
-    @RegisterExtension
-    final Processes processes = new Processes();
 
     private final FifoChecker history = new FifoChecker();
     /** Sends with an unknown outcome, and the error of each. Guarded by history. */
@@ -90,7 +87,6 @@ class FrozenLeaderRetryIT {
     private final List<RaftNode> embedded = new ArrayList<>();
     private final ExecutorService threads = Executors.newCachedThreadPool();
 
-    private final ThreeNodeCluster cluster = new ThreeNodeCluster(processes);
     private final NodeProcess[] jars = new NodeProcess[2];
 
     @AfterEach
@@ -117,8 +113,7 @@ class FrozenLeaderRetryIT {
             takesCaught += takesInFlight.get() > 0 ? 1 : 0;
             long before = acknowledged.get()
                     + 3L * CONCURRENT_SENDS; // allows for sends that are committed but not yet reported
-            await("acknowledged by the next leader, round " + round + ", seed " + SEED)
-                    .atMost(NodeProcess.TIMEOUT)
+            eventually("acknowledged by the next leader, round " + round + ", seed " + SEED)
                     .pollInterval(Duration.ofMillis(5))
                     .until(() -> acknowledged.get() > before);
             failoverTimes.addSince(frozen);
@@ -169,8 +164,9 @@ class FrozenLeaderRetryIT {
     }
 
     private void start() {
+        cluster.useFixedMembers();
         for (int i = 0; i < 2; i++) {
-            jars[i] = cluster.start(i, cluster.membersCommandLine(i));
+            jars[i] = cluster.start(i);
         }
         startEmbedded();
         for (NodeProcess jar : jars) {
@@ -180,7 +176,7 @@ class FrozenLeaderRetryIT {
 
     private void startEmbedded() {
         embedded.add(RaftNode.builder()
-                .id(ThreeNodeCluster.id(2))
+                .id(ProcessCluster.id(2))
                 .members(cluster.members().split(",", -1))
                 .directory(cluster.directory(2))
                 .start());
@@ -201,7 +197,7 @@ class FrozenLeaderRetryIT {
     private NodeProcess awaitExternalLeader() throws InterruptedException {
         while (true) {
             node().awaitReady(NodeProcess.TIMEOUT);
-            await("all follow one leader").atMost(NodeProcess.TIMEOUT).until(() -> {
+            eventually("all follow one leader").until(() -> {
                 String leader = node().status().leaderId();
                 return leader != null
                         && jars[0].stat("leader").equals(leader)
@@ -271,7 +267,7 @@ class FrozenLeaderRetryIT {
             } else if (failure instanceof NoLeaderException || failure instanceof OverloadedException) {
                 recordRejected(value);
             } else if (failure instanceof OutcomeUnknownException) {
-                recordUnknown(value, called, ThreeNodeCluster.id(2) + " returned " + failure);
+                recordUnknown(value, called, ProcessCluster.id(2) + " returned " + failure);
             } else {
                 unexpectedFailures.add(failure);
             }
@@ -293,7 +289,7 @@ class FrozenLeaderRetryIT {
             case 201 -> recordSent(value, called);
             case 429, 503 -> recordRejected(value);
             case 504 ->
-                recordUnknown(value, called, ThreeNodeCluster.id(jar == jars[0] ? 0 : 1) + " returned " + response);
+                recordUnknown(value, called, ProcessCluster.id(jar == jars[0] ? 0 : 1) + " returned " + response);
             default -> throw new AssertionError(response);
         }
         return response;

@@ -1,5 +1,7 @@
 package io.raftqueue.system.failover;
 
+import static io.raftqueue.system.harness.NodeProcess.assertStatus;
+import static io.raftqueue.system.harness.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -8,8 +10,8 @@ import io.raftqueue.simulation.Prerequisites;
 import io.raftqueue.system.faults.NetworkLab;
 import io.raftqueue.system.harness.Launch;
 import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.Processes;
-import io.raftqueue.system.harness.ThreeNodeCluster;
+import io.raftqueue.system.harness.ProcessCluster;
+import io.raftqueue.system.harness.ProcessFixture;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -28,7 +30,6 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * A leader that is partitioned from both followers but reachable by clients must never acknowledge a write or serve a
@@ -36,11 +37,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * seconds by default; use {@code -Dqueue.drill.seconds=30} for a long run. Requires root.
  */
 @Tag("machine")
-class IsolatedLeaderIT {
+class IsolatedLeaderIT extends ProcessFixture {
     private static final int SECONDS = Integer.getInteger("queue.drill.seconds", 4);
-
-    @RegisterExtension
-    final Processes processes = new Processes();
 
     private interface Request {
         Response to(NodeProcess node) throws Exception;
@@ -70,7 +68,7 @@ class IsolatedLeaderIT {
 
     private Response send(NodeProcess node) throws Exception {
         String content = "isolated " + numbers.incrementAndGet();
-        Response response = node.post("/send?timeout=1s", ThreeNodeCluster.comment(content));
+        Response response = node.post("/send?timeout=1s", ProcessCluster.comment(content));
         sends.put(content, response.status());
         return response;
     }
@@ -79,16 +77,14 @@ class IsolatedLeaderIT {
     void servesNothingOverHttp() throws Exception {
         try (var lab = NetworkLab.open(3)) {
             Prerequisites.require(lab.canCut(), lab.describe());
-            var cluster = new ThreeNodeCluster(processes, lab).startAll();
+            var cluster = new ProcessCluster(processes, lab).startAll();
             int leader = cluster.leader();
-            assertThat(cluster.node(leader).post("/queues/empty/messages", "x").status())
-                    .isEqualTo(201);
-            assertThat(cluster.node(leader).post("/queues/empty/receive", "").status())
-                    .isEqualTo(200);
+            assertStatus(201, cluster.node(leader).post("/queues/empty/messages", "x"));
+            assertStatus(200, cluster.node(leader).post("/queues/empty/receive", ""));
             var expected = new ArrayList<String>();
             for (int i = 0; i < 5; i++) {
                 expected.add("before " + i);
-                assertThat(cluster.send(leader, "before " + i).status()).isEqualTo(201);
+                cluster.store(leader, "before " + i);
             }
 
             lab.isolate(leader);
@@ -112,7 +108,7 @@ class IsolatedLeaderIT {
      * Returns the requests that the leader served after it was isolated. Checks that the other nodes serve in the
      * meantime.
      */
-    private List<String> requestWhileIsolated(ThreeNodeCluster cluster, int leader, List<String> expected)
+    private List<String> requestWhileIsolated(ProcessCluster cluster, int leader, List<String> expected)
             throws Exception {
         Set<String> served = ConcurrentHashMap.newKeySet();
         var stop = new CountDownLatch(1);
@@ -149,8 +145,8 @@ class IsolatedLeaderIT {
      * Drains at the healed node, because messages it took for timed-out callers go to its next callers. A final send
      * orders the drain after its pending calls.
      */
-    private static List<String> drainWhenHealed(ThreeNodeCluster cluster, int healed) throws Exception {
-        assertThat(cluster.send(healed, "last").status()).isEqualTo(201);
+    private static List<String> drainWhenHealed(ProcessCluster cluster, int healed) throws Exception {
+        cluster.store(healed, "last");
         List<String> all = cluster.drain(healed);
         assertThat(all.remove("last")).isTrue();
         return all;
@@ -170,16 +166,14 @@ class IsolatedLeaderIT {
             for (NodeProcess node : nodes) {
                 awaitSuccessfulCalls(node, 0);
             }
-            NodeProcess leader = await("a leader")
-                    .atMost(NodeProcess.TIMEOUT)
+            NodeProcess leader = eventually("a leader")
                     .until(() -> leader(nodes), Optional::isPresent)
                     .orElseThrow();
 
             lab.isolate(nodes.indexOf(leader));
             long cut = System.currentTimeMillis();
-            new CountDownLatch(1).await(SECONDS, TimeUnit.SECONDS);
-            await("every method is refused")
-                    .atMost(NodeProcess.TIMEOUT)
+            TimeUnit.SECONDS.sleep(SECONDS);
+            eventually("every method is refused")
                     .untilAsserted(() -> assertThat(calls(leader, "refused")
                                     .filter(c -> c.began > cut)
                                     .map(Call::method))

@@ -6,8 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.raftqueue.simulation.Prerequisites;
 import io.raftqueue.system.faults.FakeClock;
 import io.raftqueue.system.harness.HttpConnection;
-import io.raftqueue.system.harness.Processes;
-import io.raftqueue.system.harness.ThreeNodeCluster;
+import io.raftqueue.system.harness.ThreeNodeFixture;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -21,7 +20,6 @@ import java.util.function.Predicate;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * The wall clocks of three running nodes jump back and forth by an hour during a lease, a delay, a TTL and a
@@ -29,7 +27,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 @Tag("campaign")
 @Timeout(180)
-class JumpingClocksIT {
+class JumpingClocksIT extends ThreeNodeFixture {
     private static final long DURATION_MILLIS = 4_000;
 
     /** A busy machine may be late, but never early. */
@@ -38,16 +36,11 @@ class JumpingClocksIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
-    @RegisterExtension
-    final Processes processes = new Processes();
-
     private final List<FakeClock> clocks = new ArrayList<>();
-    private ThreeNodeCluster cluster;
 
     @Test
     void timersAreUnaffectedByClockJumps() throws Exception {
         Prerequisites.require(FakeClock.isAvailable(), "Linux and a C compiler (cc)");
-        cluster = new ThreeNodeCluster(processes);
         for (int node = 0; node < 3; node++) {
             clocks.add(FakeClock.in(processes.directory()));
             cluster.environment(node, clocks.get(node).environment());

@@ -1,12 +1,10 @@
 package io.raftqueue.system.failover;
 
+import static io.raftqueue.system.harness.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.simulation.FifoChecker;
-import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.Processes;
-import io.raftqueue.system.harness.ThreeNodeCluster;
+import io.raftqueue.system.harness.ThreeNodeFixture;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,22 +14,18 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Rounds of kill -9 while three clients send to three nodes: no acknowledged message is lost, duplicated or reordered.
  * Runs three rounds by default; use {@code -Dqueue.rounds=20} for a long run.
  */
 @Tag("gate")
-class KillRoundsIT {
+class KillRoundsIT extends ThreeNodeFixture {
     private static final int ROUNDS = Integer.getInteger("queue.rounds", 3);
     private static final long SEED = Long.getLong("queue.seed", 1);
 
     /** Send period of each of the three clients, for 200 messages per second in total. */
     private static final long PERIOD_MILLIS = 15;
-
-    @RegisterExtension
-    final Processes processes = new Processes();
 
     private final FifoChecker history = new FifoChecker();
     private final AtomicLong acknowledged = new AtomicLong();
@@ -39,13 +33,13 @@ class KillRoundsIT {
 
     @Test
     void nothingAcknowledgedIsLostDuplicatedOrReordered() throws Exception {
-        var cluster = new ThreeNodeCluster(processes).startAll();
+        cluster.startAll();
         var random = new Random(SEED);
-        List<Thread> clients = startClients(cluster);
+        List<Thread> clients = startClients();
 
         for (int round = 0; round < ROUNDS; round++) {
             long before = acknowledged.get();
-            List<Integer> victims = victims(round, cluster, random);
+            List<Integer> victims = victims(round, random);
             for (int victim : victims) {
                 cluster.node(victim).kill();
             }
@@ -55,8 +49,7 @@ class KillRoundsIT {
             }
             cluster.awaitFormed();
             stop.await(500, TimeUnit.MILLISECONDS);
-            await("sends resume after round %d (killed %s, seed %d)".formatted(round, victims, SEED))
-                    .atMost(NodeProcess.TIMEOUT)
+            eventually("sends resume after round %d (killed %s, seed %d)".formatted(round, victims, SEED))
                     .until(() -> acknowledged.get() > before);
         }
         stop.countDown();
@@ -64,12 +57,13 @@ class KillRoundsIT {
             client.join();
         }
 
-        drain(cluster.awaitFormed(), random.nextInt(3));
+        cluster.awaitFormed();
+        drain(random.nextInt(3));
         assertThat(history.violations()).as("seed %d", SEED).isEmpty();
     }
 
     /** Cycles through one follower, the leader, and all three nodes. */
-    private static List<Integer> victims(int round, ThreeNodeCluster cluster, Random random) {
+    private List<Integer> victims(int round, Random random) {
         int leader = cluster.leader();
         return switch (round % 3) {
             case 0 -> List.of((leader + 1 + random.nextInt(2)) % 3);
@@ -78,28 +72,28 @@ class KillRoundsIT {
         };
     }
 
-    private List<Thread> startClients(ThreeNodeCluster cluster) {
+    private List<Thread> startClients() {
         var clients = new ArrayList<Thread>();
         for (int node = 0; node < 3; node++) {
             int target = node;
-            var client = new Thread(() -> sendUntilStopped(cluster, target), "client" + node);
+            var client = new Thread(() -> sendUntilStopped(target), "client" + node);
             client.start();
             clients.add(client);
         }
         return clients;
     }
 
-    private void sendUntilStopped(ThreeNodeCluster cluster, int node) {
+    private void sendUntilStopped(int node) {
         try {
             for (int i = 0; !stop.await(PERIOD_MILLIS, TimeUnit.MILLISECONDS); i++) {
-                send(cluster, node, 3L * i + node);
+                send(node, 3L * i + node);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
 
-    private void send(ThreeNodeCluster cluster, int node, long number) throws InterruptedException {
+    private void send(int node, long number) throws InterruptedException {
         long called = System.nanoTime();
         boolean stored = false;
         try {
@@ -117,7 +111,7 @@ class KillRoundsIT {
         }
     }
 
-    private void drain(ThreeNodeCluster cluster, int node) throws IOException, InterruptedException {
+    private void drain(int node) throws IOException, InterruptedException {
         while (true) {
             long called = System.nanoTime();
             String content = cluster.receive(node);

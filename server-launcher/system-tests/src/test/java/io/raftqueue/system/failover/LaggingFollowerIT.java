@@ -1,18 +1,16 @@
 package io.raftqueue.system.failover;
 
+import static io.raftqueue.system.harness.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.Processes;
-import io.raftqueue.system.harness.ThreeNodeCluster;
+import io.raftqueue.system.harness.ThreeNodeFixture;
 import io.raftqueue.system.traffic.Load;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -23,17 +21,14 @@ import org.junit.jupiter.params.provider.CsvSource;
  * machine.
  */
 @Tag("strict")
-class LaggingFollowerIT {
+class LaggingFollowerIT extends ThreeNodeFixture {
     private static final int ENTRIES = Integer.getInteger("queue.drill.entries", 3_000);
     private static final boolean STRICT = Boolean.getBoolean("queue.strict");
-
-    @RegisterExtension
-    final Processes processes = new Processes();
 
     @ParameterizedTest(name = "{0} sends a second, snapshot {1}")
     @CsvSource({"20, false", "20, true", "500, false", "500, true"})
     void aFollowerThatWasDownCatchesUpUnderLoad(int perSecond, boolean snapshot) throws Exception {
-        var cluster = new ThreeNodeCluster(processes).startAll();
+        cluster.startAll();
         int leader = cluster.leader();
         int down = (leader + 1) % 3;
         int other = (leader + 2) % 3;
@@ -49,12 +44,12 @@ class LaggingFollowerIT {
         long fillMillis = (System.nanoTime() - fillStart) / 1_000_000;
         if (snapshot) {
             for (int node : List.of(leader, other)) {
-                assertThat(cluster.node(node).post("/snapshot", "").status()).isEqualTo(204);
+                cluster.node(node).snapshot();
             }
         }
 
         try (Load load = fill.andThen(cluster, List.of(leader, other), perSecond <= 20 ? 2 : 8, perSecond)) {
-            new CountDownLatch(1).await(1, TimeUnit.SECONDS);
+            TimeUnit.SECONDS.sleep(1);
             long restartedAt = System.nanoTime();
             cluster.start(down);
             await("the follower reaches the leader's commit index")
@@ -67,10 +62,8 @@ class LaggingFollowerIT {
             long caughtUp = System.nanoTime();
             cluster.node(other).kill();
             long killed = System.nanoTime();
-            new CountDownLatch(1).await(2, TimeUnit.SECONDS);
-            await("sends continue at the leader")
-                    .atMost(NodeProcess.TIMEOUT)
-                    .until(() -> load.perSecond(killed, System.nanoTime()) > 0);
+            TimeUnit.SECONDS.sleep(2);
+            eventually("sends continue at the leader").until(() -> load.perSecond(killed, System.nanoTime()) > 0);
             long gap = load.longestGapMillis(caughtUp, System.nanoTime());
             double rate = load.perSecond(restartedAt, caughtUp);
             System.out.printf(

@@ -1,22 +1,19 @@
 package io.raftqueue.system.failover;
 
+import static io.raftqueue.system.harness.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.simulation.Prerequisites;
 import io.raftqueue.system.faults.NetworkLab;
-import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.Processes;
-import io.raftqueue.system.harness.ThreeNodeCluster;
+import io.raftqueue.system.harness.ProcessCluster;
+import io.raftqueue.system.harness.ProcessFixture;
 import io.raftqueue.system.harness.Timings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Partitions the leader, and measures the failover time and how long the old leader needs to catch up after the
@@ -24,20 +21,17 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * partitions, and {@code -Dqueue.strict=true} for the bounds of an idle machine. Requires root.
  */
 @Tag("strict")
-class PartitionIT {
+class PartitionIT extends ProcessFixture {
     private static final int ROUNDS = Integer.getInteger("queue.drill.rounds", 1);
     private static final boolean STRICT = Boolean.getBoolean("queue.strict");
     /** How many seconds each round's partition lasts after the failover. */
     private static final int[] PARTITION_SECONDS = {3, 15, 7, 1, 20, 2, 10, 5, 1, 60};
 
-    @RegisterExtension
-    final Processes processes = new Processes();
-
     @Test
     void majorityFailsOverAndOldLeaderCatchesUp() throws Exception {
         try (var lab = NetworkLab.open(3)) {
             Prerequisites.require(lab.canCut(), lab.describe());
-            var cluster = new ThreeNodeCluster(processes, lab).startAll();
+            var cluster = new ProcessCluster(processes, lab).startAll();
             var failover = new Timings();
             var healing = new Timings();
             List<String> sent = new ArrayList<>();
@@ -47,12 +41,12 @@ class PartitionIT {
                 lab.isolate(leader);
                 long cut = System.nanoTime();
                 sent.add("cut " + round);
-                sendUntilAcknowledged(cluster, (leader + 1 + round % 2) % 3, "cut " + round);
+                cluster.store((leader + 1 + round % 2) % 3, "cut " + round);
                 failover.addSince(cut);
-                new CountDownLatch(1).await(PARTITION_SECONDS[round % PARTITION_SECONDS.length], TimeUnit.SECONDS);
+                TimeUnit.SECONDS.sleep(PARTITION_SECONDS[round % PARTITION_SECONDS.length]);
 
                 sent.add("still cut " + round);
-                sendUntilAcknowledged(cluster, (leader + 1) % 3, "still cut " + round);
+                cluster.store((leader + 1) % 3, "still cut " + round);
                 lab.heal();
                 long healed = System.nanoTime();
                 awaitCaughtUp(cluster, leader);
@@ -66,16 +60,11 @@ class PartitionIT {
         }
     }
 
-    private static void sendUntilAcknowledged(ThreeNodeCluster cluster, int node, String content) throws Exception {
-        assertThat(cluster.send(node, content).status()).as(content).isEqualTo(201);
-    }
-
     /** Waits until the healed node follows the new leader and has applied what was committed in the meantime. */
-    private static void awaitCaughtUp(ThreeNodeCluster cluster, int healed) throws Exception {
+    private static void awaitCaughtUp(ProcessCluster cluster, int healed) throws Exception {
         int other = (healed + 1) % 3;
         long committed = Long.parseLong(cluster.node(other).stat("commit_index"));
-        await("the healed node follows and has caught up")
-                .atMost(NodeProcess.TIMEOUT)
+        eventually("the healed node follows and has caught up")
                 .pollInterval(Duration.ofMillis(20))
                 .until(() -> cluster.node(healed).stat("state").equals("Follower")
                         && cluster.node(healed)

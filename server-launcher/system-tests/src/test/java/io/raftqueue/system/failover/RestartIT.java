@@ -2,42 +2,27 @@ package io.raftqueue.system.failover;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftqueue.system.harness.Processes;
-import io.raftqueue.system.harness.ThreeNodeCluster;
+import io.raftqueue.system.harness.ThreeNodeFixture;
 import java.util.List;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A node always restarts with the same command line, and also with one that omits -leader and -paddr. */
 @Tag("campaign")
-class RestartIT {
-    @RegisterExtension
-    final Processes processes = new Processes();
+class RestartIT extends ThreeNodeFixture {
 
-    private ThreeNodeCluster cluster;
     private List<String> sent;
 
     @BeforeEach
     void startClusterWithMessages() throws Exception {
-        cluster = new ThreeNodeCluster(processes).startAll();
-        sent = IntStream.range(0, 20).mapToObj(i -> "comment " + i).toList();
-        for (int i = 0; i < sent.size(); i++) {
-            assertThat(cluster.send(i % 3, sent.get(i)).status()).isEqualTo(201);
-        }
-    }
-
-    private void killAll() throws InterruptedException {
-        for (int i = 0; i < 3; i++) {
-            cluster.node(i).kill();
-        }
+        cluster.startAll();
+        sent = cluster.storeMany(20);
     }
 
     @Test
     void restartsInAnotherOrderAfterKill() throws Exception {
-        killAll();
+        cluster.killAll();
 
         cluster.start(2);
         cluster.start(0);
@@ -61,7 +46,7 @@ class RestartIT {
 
     @Test
     void aDeadPaddrIsNoErrorForAMember() throws Exception {
-        killAll();
+        cluster.killAll();
 
         cluster.start(1);
         cluster.start(2);

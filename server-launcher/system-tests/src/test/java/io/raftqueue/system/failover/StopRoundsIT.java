@@ -1,18 +1,16 @@
 package io.raftqueue.system.failover;
 
+import static io.raftqueue.system.harness.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
-import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.Processes;
-import io.raftqueue.system.harness.ThreeNodeCluster;
+import io.raftqueue.system.harness.ProcessCluster;
+import io.raftqueue.system.harness.ThreeNodeFixture;
 import io.raftqueue.system.traffic.LongPollClients;
 import java.time.Duration;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Rounds of SIGTERM and restart while clients of every node send, take and long-poll. A graceful shutdown loses nothing
@@ -21,27 +19,24 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * rounds by default; use {@code -Dqueue.rounds=20} for a long run.
  */
 @Tag("gate")
-class StopRoundsIT {
+class StopRoundsIT extends ThreeNodeFixture {
     private static final int ROUNDS = Integer.getInteger("queue.rounds", 4);
     private static final long SEED = Long.getLong("queue.seed", 1);
 
     /** A request this old has been read even on a busy machine, so its connection must not be dropped. */
     private static final long READ_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    @RegisterExtension
-    final Processes processes = new Processes();
-
     @Test
     void gracefulShutdownLosesNothingAndRespondsToAll() throws Exception {
-        var cluster = new ThreeNodeCluster(processes).startAll();
+        cluster.startAll();
         cluster.send(0, "0"); // creates the queue
         assertThat(cluster.receive(0)).isEqualTo("0");
         var random = new Random(SEED);
         LongPollClients clients = processes.register(LongPollClients.start(cluster, SEED));
 
         for (int round = 0; round < ROUNDS; round++) {
-            int victim = victim(round, cluster, random);
-            String scenario = "round %d, %s, seed %d".formatted(round, ThreeNodeCluster.id(victim), SEED);
+            int victim = victim(round, random);
+            String scenario = "round %d, %s, seed %d".formatted(round, ProcessCluster.id(victim), SEED);
             boolean quiet = round % 2 == 1;
             clients.awaitServed(victim, 20 + random.nextInt(200), scenario);
             clients.setQuiet(quiet);
@@ -63,8 +58,7 @@ class StopRoundsIT {
                     .as("interrupted although read before the SIGTERM, %s", scenario)
                     .isEmpty();
 
-            cluster.start(victim);
-            cluster.awaitFormed();
+            cluster.rejoin(victim);
         }
         for (int node = 0; node < 3; node++) {
             clients.awaitServed(node, 20, "after all rounds, seed " + SEED);
@@ -74,15 +68,14 @@ class StopRoundsIT {
     }
 
     /** Cycles through the leader, a follower twice, and the leader. */
-    private static int victim(int round, ThreeNodeCluster cluster, Random random) {
+    private int victim(int round, Random random) {
         int leader = cluster.leader();
         return round % 4 == 0 || round % 4 == 3 ? leader : (leader + 1 + random.nextInt(2)) % 3;
     }
 
     /** Waits until the node has several takes of at least this age in flight. */
     private static void awaitWaiting(LongPollClients clients, int node, long ageNanos, String scenario) {
-        await("takes in flight, " + scenario)
-                .atMost(NodeProcess.TIMEOUT)
+        eventually("takes in flight, " + scenario)
                 .pollInterval(Duration.ofMillis(1))
                 .until(() -> clients.takesInFlight(node, ageNanos) >= 3);
     }

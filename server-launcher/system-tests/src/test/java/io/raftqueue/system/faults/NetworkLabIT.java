@@ -1,8 +1,8 @@
 package io.raftqueue.system.faults;
 
+import static io.raftqueue.system.harness.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.simulation.Prerequisites;
 import io.raftqueue.simulation.SystemCommand;
@@ -42,14 +42,13 @@ class NetworkLabIT {
     }
 
     private void awaitLeaderAt(int node) {
-        await("node " + node + " knows a leader among three")
-                .atMost(NodeProcess.TIMEOUT)
+        eventually("node " + node + " knows a leader among three")
                 .until(() -> !nodes.get(node).stat("leader").isEmpty()
                         && nodes.get(node).stat("num_peers").equals("2"));
     }
 
     private int leader() {
-        return await("a leader").atMost(NodeProcess.TIMEOUT).until(this::currentLeader, node -> node >= 0);
+        return eventually("a leader").until(this::currentLeader, node -> node >= 0);
     }
 
     private int currentLeader() throws InterruptedException {
@@ -69,14 +68,10 @@ class NetworkLabIT {
             int old = leader();
 
             lab.isolate(old);
-            await("the old leader steps down, another leads")
-                    .atMost(NodeProcess.TIMEOUT)
-                    .until(() -> {
-                        int now = currentLeader();
-                        return now >= 0
-                                && now != old
-                                && !nodes.get(old).stat("state").equals("Leader");
-                    });
+            eventually("the old leader steps down, another leads").until(() -> {
+                int now = currentLeader();
+                return now >= 0 && now != old && !nodes.get(old).stat("state").equals("Leader");
+            });
 
             lab.heal();
             awaitLeaderAt(old);
@@ -134,9 +129,7 @@ class NetworkLabIT {
         lab.close();
 
         assertThat(SystemCommand.run(List.of("ip", "netns"))).doesNotContain(name);
-        await("its processes exit")
-                .atMost(NodeProcess.TIMEOUT)
-                .until(() -> nodes.stream().noneMatch(NodeProcess::isAlive));
+        eventually("its processes exit").until(() -> nodes.stream().noneMatch(NodeProcess::isAlive));
     }
 
     @Test

@@ -5,6 +5,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * What some nodes report about their cluster.
@@ -39,13 +40,24 @@ public record ClusterStats(List<JsonNode> stats) {
                         voters(node) == voters && !node.path("leader").asText().isEmpty());
     }
 
+    /** Whether all nodes report the same state hash, and it covers the last entry of every log. */
+    public boolean hasEqualState() {
+        return stats.stream()
+                        .allMatch(node -> node.path("state_hash_index")
+                                .asText()
+                                .equals(node.path("last_log_index").asText()))
+                && agreeOn("state_hash_index", "state_hash");
+    }
+
     /** Whether all nodes report the same cluster, leader and configuration. */
     public boolean isUnanimous() {
-        return stats.stream()
-                        .map(node ->
-                                List.of(node.path("cluster"), node.path("leader"), node.path("latest_configuration")))
-                        .distinct()
-                        .count()
-                == 1;
+        return agreeOn("cluster", "leader", "latest_configuration");
+    }
+
+    /** Whether each of these fields has one value on all nodes. */
+    public boolean agreeOn(String... fields) {
+        return Stream.of(fields)
+                .allMatch(field ->
+                        stats.stream().map(node -> node.path(field)).distinct().count() == 1);
     }
 }

@@ -1,6 +1,7 @@
 package io.raftqueue.system.harness;
 
 import io.raftqueue.simulation.ChildJvm;
+import io.raftqueue.simulation.Prerequisites;
 import io.raftqueue.system.faults.NetworkLab;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -68,12 +69,24 @@ public record Launch(
         return new Launch(prefix, environment, flags, program, endpoint);
     }
 
+    public Launch withJvmFlags(String... flags) {
+        return withJvmFlags(List.of(flags));
+    }
+
     /** Uses this file as standard input. */
     public Launch withInput(Path file) {
-        List<String> shell = List.of(
-                "sh", "-c", "exec \"$@\" < \"$0\"", file.toAbsolutePath().toString());
+        return through("sh", "-c", "exec \"$@\" < \"$0\"", file.toAbsolutePath().toString());
+    }
+
+    /** Runs the JVM through this command, which gets the JVM's command line as further arguments. */
+    public Launch through(String... command) {
         return new Launch(
-                Stream.concat(prefix.stream(), shell.stream()).toList(), environment, jvmFlags, program, endpoint);
+                Stream.concat(prefix.stream(), Stream.of(command)).toList(), environment, jvmFlags, program, endpoint);
+    }
+
+    /** Gives the process a pseudo-terminal. Needs python3. */
+    public Launch onTerminal() {
+        return through(Prerequisites.executable("python3"), "-c", "import pty, sys; pty.spawn(sys.argv[1:])");
     }
 
     /** Runs a different jar. */

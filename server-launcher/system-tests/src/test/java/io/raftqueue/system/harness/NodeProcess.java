@@ -1,7 +1,7 @@
 package io.raftqueue.system.harness;
 
+import static io.raftqueue.system.harness.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -9,6 +9,8 @@ import com.fasterxml.jackson.databind.node.MissingNode;
 import io.raftqueue.internal.base.text.HostPort;
 import io.raftqueue.server.client.NodeClient;
 import io.raftqueue.server.client.NodeClient.Response;
+import io.raftqueue.simulation.ChildJvm;
+import io.raftqueue.simulation.SystemCommand;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
@@ -21,7 +23,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
@@ -54,24 +55,10 @@ public final class NodeProcess implements AutoCloseable {
     }
 
     /**
-     * Starts {@code java -jar queue.jar}.
+     * Starts a process, which the caller must close.
      *
-     * @param commandLine the arguments after the jar, separated by spaces
+     * @param commandLine the program's arguments, separated by spaces
      */
-    public static NodeProcess start(Path workingDirectory, String commandLine) {
-        return start(workingDirectory, commandLine, Map.of());
-    }
-
-    public static NodeProcess start(Path workingDirectory, String commandLine, Map<String, String> environment) {
-        return start(workingDirectory, commandLine, environment, List.of());
-    }
-
-    public static NodeProcess start(
-            Path workingDirectory, String commandLine, Map<String, String> environment, List<String> jvmFlags) {
-        return start(
-                workingDirectory, commandLine, Launch.plain().with(environment).withJvmFlags(jvmFlags));
-    }
-
     public static NodeProcess start(Path workingDirectory, String commandLine, Launch launch) {
         var command = new ArrayList<>(launch.command());
         if (!commandLine.isBlank()) {
@@ -140,6 +127,26 @@ public final class NodeProcess implements AutoCloseable {
         return open;
     }
 
+    /** Returns a number from the process's status in /proc, such as {@code Threads} or {@code VmRSS}. Linux only. */
+    public long procStatus(String field) throws IOException {
+        return Files.readAllLines(Path.of("/proc", Long.toString(pid()), "status")).stream()
+                .filter(line -> line.startsWith(field + ":"))
+                .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    /** Returns the bytes of live heap. The class histogram forces a full collection first. */
+    public long liveHeap() throws IOException {
+        String histogram = SystemCommand.run(ChildJvm.tool("jcmd"), Long.toString(pid()), "GC.class_histogram");
+        String total = histogram
+                .lines()
+                .filter(line -> line.startsWith("Total"))
+                .findFirst()
+                .orElseThrow();
+        return Long.parseLong(total.strip().split(" +")[2]);
+    }
+
     public boolean isAlive() {
         return process.isAlive();
     }
@@ -147,7 +154,7 @@ public final class NodeProcess implements AutoCloseable {
     /** Waits for a line of stdout that fully matches the regular expression. */
     public NodeProcess awaitLine(String regex) {
         Pattern pattern = Pattern.compile(regex);
-        await(regex).atMost(TIMEOUT).pollInterval(Duration.ofMillis(10)).until(() -> {
+        eventually(regex).pollInterval(Duration.ofMillis(10)).until(() -> {
             if (!process.isAlive() && !anyMatches(pattern)) {
                 awaitExit(); // the line may still be in the pipe
                 if (!anyMatches(pattern)) {
@@ -161,6 +168,32 @@ public final class NodeProcess implements AutoCloseable {
 
     private boolean anyMatches(Pattern pattern) {
         return out.stream().anyMatch(line -> pattern.matcher(line).matches());
+    }
+
+    /** Waits until the node reports that it leads. */
+    public NodeProcess awaitLeadership() {
+        return awaitLine(flag("-id=").orElseThrow() + " is leader of cluster .*");
+    }
+
+    /** Waits for a line of stderr that contains the text. */
+    public void awaitError(String text) {
+        eventually(text).until(() -> err.stream().anyMatch(line -> line.contains(text)));
+    }
+
+    public void awaitReady() {
+        eventually("ready: " + commandLine)
+                .ignoreExceptionsInstanceOf(IOException.class)
+                .until(() -> get("/readyz").status() == 200);
+    }
+
+    public void awaitVoters(int voters) {
+        eventually(voters + " voters").until(() -> voters() == voters);
+    }
+
+    /** Waits for the exit code 0, and returns the lines of stdout. */
+    public List<String> succeeds() throws InterruptedException {
+        assertThat(awaitExit()).as(this::toString).isZero();
+        return out;
     }
 
     public int awaitExit() throws InterruptedException {
@@ -234,9 +267,14 @@ public final class NodeProcess implements AutoCloseable {
         assertThat(status).as("kill %s", signal).isZero();
     }
 
-    private HostPort http() {
+    /** Returns the address at which this JVM reaches the HTTP API. */
+    public HostPort http() {
         String address = endpoint.or(() -> flag("-haddr=")).orElse("localhost:3000");
         return HostPort.parse(address, HostPort.Use.CONNECT);
+    }
+
+    public String raftAddress() {
+        return flag("-raddr=").orElseThrow();
     }
 
     private Optional<String> flag(String prefix) {
@@ -256,6 +294,24 @@ public final class NodeProcess implements AutoCloseable {
 
     public Response delete(String path) throws IOException, InterruptedException {
         return client.delete(http(), path);
+    }
+
+    /** Sends a comment through the API of the original Go program. */
+    public Response send(String content) throws IOException, InterruptedException {
+        return post("/send", ProcessCluster.comment(content));
+    }
+
+    public void snapshot() throws IOException, InterruptedException {
+        assertStatus(204, post("/snapshot", ""));
+    }
+
+    public static void assertStatus(int expected, Response response) {
+        assertThat(response.status()).as("%s", response).isEqualTo(expected);
+    }
+
+    /** Returns the number of voters in the node's configuration, or 0 if the node does not respond. */
+    public int voters() throws InterruptedException {
+        return ClusterStats.voters(stats());
     }
 
     /** Returns one field of GET /stats, or an empty string if the node does not respond. */

@@ -1,7 +1,10 @@
 package io.raftqueue.system.harness;
 
+import static io.raftqueue.system.harness.Waits.eventually;
+
 import io.raftqueue.simulation.FreePorts;
 import java.io.Closeable;
+import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -47,15 +50,43 @@ public final class Processes implements BeforeEachCallback, AfterEachCallback {
     }
 
     public NodeProcess start(String commandLine) {
-        return add(NodeProcess.start(directory, commandLine));
+        return start(commandLine, Launch.plain());
     }
 
     public NodeProcess start(String commandLine, Map<String, String> environment, List<String> jvmFlags) {
-        return add(NodeProcess.start(directory, commandLine, environment, jvmFlags));
+        return start(commandLine, Launch.plain().with(environment).withJvmFlags(jvmFlags));
     }
 
     public NodeProcess start(String commandLine, Launch launch) {
         return add(NodeProcess.start(directory, commandLine, launch));
+    }
+
+    /** Runs a command that must succeed, and returns the lines of its stdout. */
+    public List<String> run(String commandLine) throws InterruptedException {
+        return start(commandLine).succeeds();
+    }
+
+    /** Starts a node on free ports, with these further flags. */
+    public NodeProcess startNode(String id, String flags) {
+        return start(NodeSpec.onFreePorts(id).flags() + " " + flags);
+    }
+
+    /** Starts node01 as a cluster of its own, in {@code tmp/node01}, and waits until it leads. */
+    public NodeProcess startSingleNode() {
+        return startSingleNode(Launch.plain());
+    }
+
+    public NodeProcess startSingleNode(Launch launch) {
+        return start("-leader " + NodeSpec.onFreePorts("node01").flags(), launch)
+                .awaitLeadership();
+    }
+
+    /** Starts a cluster of one node on a directory that {@code queue restore} has written, and waits until it leads. */
+    public NodeProcess startRestored(String restoredDirectory) {
+        NodeSpec spec = NodeSpec.onFreePorts("new01", restoredDirectory);
+        NodeProcess node = start(spec.flagsAmong(List.of(spec)));
+        eventually().until(() -> node.stat("leader").equals(spec.id()));
+        return node;
     }
 
     private synchronized NodeProcess add(NodeProcess process) {
@@ -126,5 +157,23 @@ public final class Processes implements BeforeEachCallback, AfterEachCallback {
                 Files.delete(file);
             }
         }
+    }
+
+    /** Returns the bytes in a file or below a directory. A file that is deleted meanwhile counts as empty. */
+    public static long sizeOf(Path path) {
+        File[] children = path.toFile().listFiles();
+        return children == null
+                ? path.toFile().length()
+                : Stream.of(children).mapToLong(child -> sizeOf(child.toPath())).sum();
+    }
+
+    /** Copies a directory with all that is below it. */
+    public static Path copy(Path from, Path to) throws IOException {
+        try (Stream<Path> files = Files.walk(from)) {
+            for (Path file : files.toList()) {
+                Files.copy(file, to.resolve(from.relativize(file)));
+            }
+        }
+        return to;
     }
 }

@@ -1,2 +1,2 @@
-/** Starts, observes and kills the processes of all system tests and benchmarks. Begin with {@code ThreeNodeCluster}. */
+/** Starts, observes and kills the processes of all system tests and benchmarks. Begin with {@code ProcessCluster}. */
 package io.raftqueue.system.harness;

@@ -2,12 +2,12 @@ package io.raftqueue.system.launcher;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.http.RawHttp;
 import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.Processes;
+import io.raftqueue.system.harness.ProcessFixture;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketException;
 import java.nio.charset.StandardCharsets;
@@ -18,17 +18,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Sends every bad request in bad-input-http.tsv to the real jar, then checks that the node still serves normally. */
 @Tag("slow")
-class BadHttpIT {
+class BadHttpIT extends ProcessFixture {
     private static final Pattern REPEATED = Pattern.compile("\\{\\{([^*]+)\\*([0-9]+)}");
-
-    private static final Pattern LENGTH = Pattern.compile("(?i)\r\ncontent-length: *([0-9]+)");
-
-    @RegisterExtension
-    final Processes processes = new Processes();
 
     /** One line of the table. */
     record Row(int number, String method, String path, String headers, String body, List<String> status, String part) {}
@@ -38,17 +32,14 @@ class BadHttpIT {
 
     @Test
     void everyRowGetsItsStatusAndExplanation() throws Exception {
-        int http = processes.freePort();
-        NodeProcess node =
-                processes.start("-leader -id=node01 -dir=./tmp/node01 -raddr=localhost:%d -haddr=localhost:%d"
-                        .formatted(processes.freePort(), http));
-        node.awaitLine("node01 is leader of cluster .*");
+
+        NodeProcess node = processes.startSingleNode();
         String free = Integer.toString(processes.freePort());
 
         var problems = new ArrayList<String>();
         List<Row> rows = rows();
         for (Row row : rows) {
-            Outcome outcome = send(http, row, free);
+            Outcome outcome = send(node.http().port(), row, free);
             String part = row.part().replace("{free}", free);
             boolean explained = part.equals("-")
                     || (outcome.text().contains(part)
@@ -92,35 +83,19 @@ class BadHttpIT {
     }
 
     private static Outcome exchange(int port, byte[] request, boolean headOnly) throws IOException {
-        try (var socket = new Socket()) {
-            socket.connect(new InetSocketAddress("localhost", port));
-            socket.setSoTimeout(30_000);
-            socket.getOutputStream().write(request);
-            var response = new ByteArrayOutputStream();
-            InputStream in = socket.getInputStream();
-            int b = in.read();
-            while (b >= 0) {
-                response.write(b);
-                b = isComplete(response.toByteArray(), headOnly) ? -1 : in.read();
-            }
-            String text = response.toString(StandardCharsets.UTF_8);
-            return text.startsWith("HTTP/1.1 ")
-                    ? new Outcome(text.substring(9, 12), text)
-                    : new Outcome("closed", text);
+        try (var http = new RawHttp(new Socket("localhost", port))) {
+            http.socket.setSoTimeout(30_000);
+            http.write(request);
+            RawHttp.RawResponse response = http.read(headOnly);
+            return response == null
+                    ? new Outcome("closed", "")
+                    : new Outcome(
+                            Integer.toString(response.status()),
+                            String.join("\r\n", response.head()) + "\r\n\r\n" + response.text());
         } catch (SocketException e) {
             // The server closed the connection while the request was being sent.
             return new Outcome("closed", e.getMessage());
         }
-    }
-
-    private static boolean isComplete(byte[] response, boolean headOnly) {
-        String text = new String(response, StandardCharsets.ISO_8859_1);
-        int head = text.indexOf("\r\n\r\n");
-        if (head < 0 || headOnly) {
-            return head >= 0;
-        }
-        Matcher length = LENGTH.matcher(text.substring(0, head));
-        return response.length - head - 4 >= (length.find() ? Integer.parseInt(length.group(1)) : 0);
     }
 
     private static byte[] bytes(String cell) {

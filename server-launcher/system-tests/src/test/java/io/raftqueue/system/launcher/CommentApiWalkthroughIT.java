@@ -1,13 +1,13 @@
 package io.raftqueue.system.launcher;
 
-import static io.raftqueue.system.harness.ThreeNodeCluster.comment;
+import static io.raftqueue.system.harness.ProcessCluster.comment;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
 import io.raftqueue.simulation.Prerequisites;
 import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.Processes;
-import io.raftqueue.system.harness.ThreeNodeCluster;
+import io.raftqueue.system.harness.ProcessCluster;
+import io.raftqueue.system.harness.ThreeNodeFixture;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -19,26 +19,23 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Follows the README of the original Go program line by line. */
 @DisabledOnOs(OS.WINDOWS)
-class CommentApiWalkthroughIT {
-    @RegisterExtension
-    final Processes processes = new Processes();
+class CommentApiWalkthroughIT extends ThreeNodeFixture {
 
     /** All steps share one cluster, as they do for a reader. */
     @TestFactory
     Stream<DynamicTest> threeNodesStartedAtOnce() {
-        var cluster = new ThreeNodeCluster(processes).startAll();
+        cluster.startAll();
         return Stream.of(
-                dynamicTest("form a cluster", () -> assertClusterFormed(cluster)),
-                dynamicTest("respond to the curl commands byte for byte", () -> assertCurlResponses(cluster)),
-                dynamicTest("preserve order across nodes", () -> assertOrderPreserved(cluster)));
+                dynamicTest("form a cluster", () -> assertClusterFormed()),
+                dynamicTest("respond to the curl commands byte for byte", () -> assertCurlResponses()),
+                dynamicTest("preserve order across nodes", () -> assertOrderPreserved()));
     }
 
-    private static void assertClusterFormed(ThreeNodeCluster cluster) {
-        NodeProcess first = cluster.node(0).awaitLine("node01 is leader of cluster .*");
+    private void assertClusterFormed() {
+        NodeProcess first = cluster.node(0).awaitLeadership();
         assertThat(first.out().get(0))
                 .isEqualTo("node01 data ./tmp/node01, raft %s, http http://%s"
                         .formatted(cluster.raftAddress(0), cluster.httpAddress(0)));
@@ -46,14 +43,14 @@ class CommentApiWalkthroughIT {
         String clusterId = first.out().get(1).replaceAll(".*cluster (\\S+).*", "$1");
         for (int i = 0; i < 3; i++) { // a one-second stall of the machine may change the leader
             cluster.node(i)
-                    .awaitLine(ThreeNodeCluster.id(i) + " is (leader of|follower in) cluster " + clusterId
+                    .awaitLine(ProcessCluster.id(i) + " is (leader of|follower in) cluster " + clusterId
                             + " \\((leader node0\\d, )?3 members\\)");
             assertThat(cluster.node(i).warnings()).isEmpty();
         }
     }
 
-    private static void assertCurlResponses(ThreeNodeCluster cluster) throws Exception {
-        Prerequisites.require(runs("curl", "--version"), "curl");
+    private void assertCurlResponses() throws Exception {
+        Prerequisites.executable("curl");
 
         for (int i = 0; i < 3; i++) {
             String url = "http://" + cluster.httpAddress(i);
@@ -70,13 +67,8 @@ class CommentApiWalkthroughIT {
         }
     }
 
-    private static void assertOrderPreserved(ThreeNodeCluster cluster) throws Exception {
-        var sent = new ArrayList<String>();
-
-        for (int i = 0; i < 30; i++) {
-            sent.add("comment " + i);
-            assertThat(cluster.send(i % 3, "comment " + i).status()).isEqualTo(201);
-        }
+    private void assertOrderPreserved() throws Exception {
+        List<String> sent = cluster.storeMany(30);
         List<String> received = new ArrayList<>();
         for (int i = 0; i < 30; i++) {
             received.add(cluster.receive((i + 1) % 3));
@@ -89,25 +81,14 @@ class CommentApiWalkthroughIT {
     @Test
     @Tag("slow")
     void sendsAddNoLineToTheLog() throws Exception {
-        NodeProcess node =
-                processes.start("-leader -id=node01 -dir=./tmp/node01 -raddr=localhost:%d -haddr=localhost:%d"
-                        .formatted(processes.freePort(), processes.freePort()));
-        node.awaitLine("node01 is leader of cluster .*");
+        NodeProcess node = processes.startSingleNode();
 
         for (int i = 0; i < 300; i++) {
-            node.post("/send", comment("c" + i));
+            node.send("c" + i);
         }
 
         assertThat(node.out()).hasSize(2);
         assertThat(node.warnings()).isEmpty();
-    }
-
-    private static boolean runs(String... command) throws InterruptedException {
-        try {
-            return new ProcessBuilder(command).start().waitFor() == 0;
-        } catch (IOException e) {
-            return false;
-        }
     }
 
     private static String shell(String line) throws IOException {

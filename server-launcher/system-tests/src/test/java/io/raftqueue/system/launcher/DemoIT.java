@@ -3,7 +3,7 @@ package io.raftqueue.system.launcher;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.Processes;
+import io.raftqueue.system.harness.ProcessFixture;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -12,14 +12,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
-class DemoIT {
+class DemoIT extends ProcessFixture {
     /** A locale with other digits, which must not reach the JSON. */
     private static final List<String> ARABIC = List.of("-Duser.language=ar", "-Duser.country=EG");
-
-    @RegisterExtension
-    final Processes processes = new Processes();
 
     private static Path directoryOf(NodeProcess demo) {
         return Path.of(demo.out().get(0).replaceAll(".* data in ", ""));

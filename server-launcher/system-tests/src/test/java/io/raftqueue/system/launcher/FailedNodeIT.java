@@ -5,37 +5,31 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.simulation.Prerequisites;
 import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.Processes;
-import io.raftqueue.system.harness.ThreeNodeCluster;
+import io.raftqueue.system.harness.ProcessCluster;
+import io.raftqueue.system.harness.ProcessFixture;
 import java.io.IOException;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * A node that can no longer write reports the failure, stays up for ten seconds so that monitoring sees it, and exits
  * with 1.
  */
 @EnabledOnOs(OS.LINUX)
-class FailedNodeIT {
-    @RegisterExtension
-    final Processes processes = new Processes();
+class FailedNodeIT extends ProcessFixture {
 
     @Test
     @Tag("slow")
     void writeErrorIsReportedBeforeExit() throws Exception {
-        NodeProcess node =
-                processes.start("-leader -id=node01 -dir=./tmp/node01 -raddr=localhost:%d -haddr=localhost:%d"
-                        .formatted(processes.freePort(), processes.freePort()));
-        node.awaitLine("node01 is leader of cluster .*");
-        node.post("/send", ThreeNodeCluster.comment("stored"));
+        NodeProcess node = processes.startSingleNode();
+        node.send("stored");
         Prerequisites.require(failAllWrites(node), "prlimit");
 
         long failedAt = System.nanoTime();
-        int status = node.post("/send?timeout=2s", ThreeNodeCluster.comment("not stored"))
+        int status = node.post("/send?timeout=2s", ProcessCluster.comment("not stored"))
                 .status();
 
         assertThat(status).isIn(503, 504);

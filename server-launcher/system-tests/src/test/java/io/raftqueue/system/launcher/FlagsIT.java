@@ -1,11 +1,14 @@
 package io.raftqueue.system.launcher;
 
+import static io.raftqueue.system.harness.NodeProcess.assertStatus;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
 import io.raftqueue.server.Main;
 import io.raftqueue.server.client.terminal.CommandFailure;
+import io.raftqueue.system.harness.Launch;
 import io.raftqueue.system.harness.NodeProcess;
+import io.raftqueue.system.harness.ProcessFixture;
 import io.raftqueue.system.harness.Processes;
 import java.io.IOException;
 import java.io.InputStream;
@@ -27,19 +30,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Tests every invalid command line, environment and directory in bad-input-flags.tsv. Rows that open a directory, and
  * the first row of each exit code, run the real jar. The rest run in-process, because a JVM for each would take a
  * minute and give the same result.
  */
-class FlagsIT {
+class FlagsIT extends ProcessFixture {
     /** Number of rows run concurrently; many of them start a JVM. */
     private static final int PARALLEL = 2;
-
-    @RegisterExtension
-    final Processes processes = new Processes();
 
     private final Map<String, String> placeholders = new HashMap<>();
 
@@ -71,8 +70,7 @@ class FlagsIT {
 
             assertThat(problems).isEmpty();
             assertThat(results).hasSizeGreaterThanOrEqualTo(40);
-            assertThat(live.post("/send", "{\"content\":\"still here\"}").status())
-                    .isEqualTo(201);
+            assertStatus(201, live.post("/send", "{\"content\":\"still here\"}"));
             assertThat(live.get("/recieve").body()).isEqualTo("{\"Data\":{\"content\":\"still here\"}}\n");
         } finally {
             rows.shutdownNow();
@@ -98,26 +96,16 @@ class FlagsIT {
         assertThat(stopped.terminate()).isZero();
         placeholders.put("stopped.raft", Integer.toString(stoppedRaft));
 
-        Path newer = copy(directory.resolve("stopped"), directory.resolve("newer"));
+        Path newer = Processes.copy(directory.resolve("stopped"), directory.resolve("newer"));
         Files.writeString(newer.resolve("FORMAT"), "raftqueue-data 99\n");
         placeholders.put("newer.dir", newer.toString());
-        Path damaged = copy(directory.resolve("stopped"), directory.resolve("damaged"));
+        Path damaged = Processes.copy(directory.resolve("stopped"), directory.resolve("damaged"));
         Files.writeString(damaged.resolve("node.id"), "no identity");
         placeholders.put("damaged.dir", damaged.toString());
         placeholders.put(
                 "file.dir", Files.writeString(directory.resolve("file"), "x").toString());
         placeholders.put("alien.http", Integer.toString(foreignPort));
         return live.awaitLine("live is leader of cluster .*");
-    }
-
-    private static Path copy(Path directory, Path target) throws IOException {
-        Files.createDirectory(target);
-        try (Stream<Path> files = Files.list(directory)) {
-            for (Path file : files.toList()) {
-                Files.copy(file, target.resolve(file.getFileName()));
-            }
-        }
-        return target;
     }
 
     private List<String> run(Row row, boolean jar) throws IOException, InterruptedException {
@@ -127,7 +115,8 @@ class FlagsIT {
             Path stopped = processes.directory().resolve("stopped");
             values.put(
                     "stopped.dir",
-                    copy(stopped, Path.of(stopped + "-" + row.number())).toString());
+                    Processes.copy(stopped, Path.of(stopped + "-" + row.number()))
+                            .toString());
         }
         values.put("raft", Integer.toString(processes.freePort()));
         values.put("http", Integer.toString(processes.freePort()));
@@ -153,7 +142,8 @@ class FlagsIT {
     }
 
     private CommandResult runJar(String arguments, Map<String, String> environment) throws InterruptedException {
-        try (NodeProcess process = NodeProcess.start(processes.directory(), arguments, environment)) {
+        try (NodeProcess process = NodeProcess.start(
+                processes.directory(), arguments, Launch.plain().with(environment))) {
             return new CommandResult(process.awaitExit(), process.out(), process.err());
         }
     }

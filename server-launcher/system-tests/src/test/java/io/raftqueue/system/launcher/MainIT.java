@@ -1,32 +1,25 @@
 package io.raftqueue.system.launcher;
 
+import static io.raftqueue.system.harness.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.raftqueue.system.harness.Launch;
 import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.Processes;
+import io.raftqueue.system.harness.NodeSpec;
+import io.raftqueue.system.harness.ProcessFixture;
 import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Starts the packaged jar as a user would. */
-class MainIT {
-    @RegisterExtension
-    final Processes processes = new Processes();
+class MainIT extends ProcessFixture {
 
     private NodeProcess startWithLogback(String file) {
         return processes.start(
-                "-leader -id=node01 -raddr=localhost:%d -haddr=localhost:%d"
-                        .formatted(processes.freePort(), processes.freePort()),
-                Map.of(),
-                List.of("-Dlogback.configurationFile=" + file));
+                "-leader " + NodeSpec.onFreePorts("node01").flags(),
+                Launch.plain().withJvmFlags("-Dlogback.configurationFile=" + file));
     }
 
     @Test
@@ -45,7 +38,7 @@ class MainIT {
     @Test
     @Tag("slow")
     void reportsMissingLogbackConfiguration() {
-        NodeProcess node = startWithLogback("logbak.xml").awaitLine("node01 is leader of cluster .*");
+        NodeProcess node = startWithLogback("logbak.xml").awaitLeadership();
 
         assertThat(node.err())
                 .singleElement()
@@ -58,17 +51,10 @@ class MainIT {
     @Tag("campaign")
     @EnabledOnOs(OS.LINUX)
     void idleNodeReleasesMemory() {
-        NodeProcess node = processes.start("-leader -id=node01 -raddr=localhost:%d -haddr=localhost:%d"
-                .formatted(processes.freePort(), processes.freePort()));
-        Path status = Path.of("/proc", Long.toString(node.pid()), "status");
-        assumeTrue(Files.exists(status), "only Linux reports the memory of a process");
+        NodeProcess node = processes.startNode("node01", "-leader");
 
-        await().atMost(NodeProcess.TIMEOUT)
-                .untilAsserted(() -> assertThat(Files.readAllLines(status))
-                        .filteredOn(line -> line.startsWith("VmRSS:"))
-                        .singleElement()
-                        .satisfies(line -> assertThat(Integer.parseInt(line.replaceAll("\\D", "")) >> 10)
-                                .as("MB")
-                                .isLessThan(105)));
+        eventually()
+                .untilAsserted(() ->
+                        assertThat(node.procStatus("VmRSS") >> 10).as("MB").isLessThan(105));
     }
 }

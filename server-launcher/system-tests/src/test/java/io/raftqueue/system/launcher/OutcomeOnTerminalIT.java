@@ -7,21 +7,17 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
-import io.raftqueue.simulation.Prerequisites;
 import io.raftqueue.system.harness.Launch;
 import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.Processes;
+import io.raftqueue.system.harness.ProcessFixture;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A worker may belong to another team, so its result must not control the terminal of whoever looks it up. */
 @Tag("gate")
-class OutcomeOnTerminalIT {
-    @RegisterExtension
-    final Processes processes = new Processes();
+class OutcomeOnTerminalIT extends ProcessFixture {
 
     @Test
     void escapeSequencesReachATerminalOnlyWithTheOptionResult() throws Exception {
@@ -42,11 +38,7 @@ class OutcomeOnTerminalIT {
     }
 
     private List<String> onTerminal(String command) throws InterruptedException {
-        var terminal = List.of(Prerequisites.executable("python3"), "-c", "import pty, sys; pty.spawn(sys.argv[1:])");
-        Launch plain = Launch.plain();
-        NodeProcess process = processes.start(
-                command,
-                new Launch(terminal, plain.environment(), plain.jvmFlags(), plain.program(), plain.endpoint()));
+        NodeProcess process = processes.start(command, Launch.plain().onTerminal());
         process.awaitExit();
         return process.out();
     }

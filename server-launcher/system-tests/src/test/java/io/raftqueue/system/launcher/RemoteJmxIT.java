@@ -1,5 +1,7 @@
 package io.raftqueue.system.launcher;
 
+import static io.raftqueue.system.harness.NodeProcess.assertStatus;
+import static io.raftqueue.system.harness.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -10,7 +12,7 @@ import io.raftqueue.server.client.NodeClient;
 import io.raftqueue.server.secrets.Trust;
 import io.raftqueue.simulation.TestAuthority;
 import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.Processes;
+import io.raftqueue.system.harness.ProcessFixture;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,24 +34,15 @@ import javax.net.ssl.SSLContext;
 import javax.rmi.ssl.SslRMIClientSocketFactory;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * {@code -jmx=PORT} requires TLS and a token, and exposes only our MBeans, as far as the roles allow, and the JVM's
  * stats.
  */
 @SuppressWarnings("BanJNDI") // the test controls the addresses
-class RemoteJmxIT {
-    @RegisterExtension
-    final Processes processes = new Processes();
+class RemoteJmxIT extends ProcessFixture {
 
     private final int port = processes.freePort();
-
-    private String firstOutputLine(String command) throws Exception {
-        NodeProcess process = processes.start(command);
-        assertThat(process.awaitExit()).as("%s", process).isZero();
-        return process.out().isEmpty() ? "" : process.out().get(0);
-    }
 
     private JMXConnector connect(String... login) throws Exception {
         return JMXConnectorFactory.connect(
@@ -64,24 +57,17 @@ class RemoteJmxIT {
     @Test
     @Tag("slow")
     void showsWhatRolesAllowAndRunsNoCode() throws Exception {
-        firstOutputLine("certs -cluster=shop node01=localhost");
-        String ops = firstOutputLine("token ops admin");
-        String readerToken = firstOutputLine("token look browse orders*");
-        String send = firstOutputLine("token shop send");
-        int http = processes.freePort();
-        NodeProcess node = processes.start(
-                "-leader -id=node01 -dir=./tmp/node01 -raddr=localhost:%d -haddr=localhost:%d -tls=certs/node01.pem -access=access.txt -jmx=%d"
-                        .formatted(processes.freePort(), http, port));
-        node.awaitLine("node01 is leader of .*");
+        processes.run("certs -cluster=shop node01=localhost");
+        String ops = processes.run("token ops admin").get(0);
+        String readerToken = processes.run("token look browse orders*").get(0);
+        String send = processes.run("token shop send").get(0);
+        NodeProcess node = processes
+                .startNode("node01", "-leader -tls=certs/node01.pem -access=access.txt -jmx=" + port)
+                .awaitLeadership();
         var client = new NodeClient(
                 NodeProcess.TIMEOUT, new ClientCredentials(processes.directory().resolve("certs/ca.pem"), ops));
         for (String queue : List.of("orders", "mails")) {
-            assertThat(client.post(
-                                    HostPort.parse("localhost:" + http, HostPort.Use.CONNECT),
-                                    "/queues/" + queue + "/messages",
-                                    "hello")
-                            .status())
-                    .isEqualTo(201);
+            assertStatus(201, client.post(node.http(), "/queues/" + queue + "/messages", "hello"));
         }
         SSLContext before = SSLContext.getDefault();
         SSLContext.setDefault(Trust.contextFor(processes.directory().resolve("certs/ca.pem")));
@@ -96,8 +82,7 @@ class RemoteJmxIT {
                     .hasMessageContaining("no client has this name and this token");
             assertThatThrownBy(this::connect).isInstanceOf(SecurityException.class);
             assertRegistryIsReadOnly();
-            notificationsAndJvmDetailsFollowTheToken(
-                    client, HostPort.parse("localhost:" + http, HostPort.Use.CONNECT), ops, readerToken);
+            notificationsAndJvmDetailsFollowTheToken(client, node.http(), ops, readerToken);
         } finally {
             SSLContext.setDefault(before);
         }
@@ -117,26 +102,24 @@ class RemoteJmxIT {
             List<String> seenByReader = registeredQueues(restricted);
             for (String queue : List.of("mails-new", "orders-new")) {
                 client.post(server, "/queues/" + queue + "/messages", "hello");
-                await().atMost(NodeProcess.TIMEOUT).until(() -> seenByAdmin.contains(queue));
+                eventually().until(() -> seenByAdmin.contains(queue));
             }
-            await().atMost(NodeProcess.TIMEOUT).until(() -> seenByReader.contains("orders-new"));
+            eventually().until(() -> seenByReader.contains("orders-new"));
             assertThat(seenByReader).containsExactly("orders-new");
 
             Path access = processes.directory().resolve("access.txt");
             String lines = Files.readString(access);
             TestAuthority.write(access, lines.replaceAll("(?m)^look .*$", ""));
-            await().atMost(NodeProcess.TIMEOUT)
+            eventually()
                     .untilAsserted(() -> assertThatThrownBy(jvm::getMBeanCount).hasMessageContaining("revoked"));
             client.post(server, "/queues/orders-while-revoked/messages", "hello");
-            await().atMost(NodeProcess.TIMEOUT).until(() -> seenByAdmin.contains("orders-while-revoked"));
+            eventually().until(() -> seenByAdmin.contains("orders-while-revoked"));
 
             // Notifications arrive in order, so a later one shows that the earlier one was withheld.
             TestAuthority.write(access, lines);
-            await().atMost(NodeProcess.TIMEOUT)
-                    .ignoreException(SecurityException.class)
-                    .until(() -> jvm.getMBeanCount() > 0);
+            eventually().ignoreException(SecurityException.class).until(() -> jvm.getMBeanCount() > 0);
             client.post(server, "/queues/orders-later/messages", "hello");
-            await().atMost(NodeProcess.TIMEOUT).until(() -> seenByReader.contains("orders-later"));
+            eventually().until(() -> seenByReader.contains("orders-later"));
             assertThat(seenByReader).containsExactly("orders-new", "orders-later");
         }
     }

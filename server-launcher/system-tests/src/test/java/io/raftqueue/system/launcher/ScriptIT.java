@@ -1,5 +1,6 @@
 package io.raftqueue.system.launcher;
 
+import static io.raftqueue.system.harness.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -222,7 +223,7 @@ class ScriptIT {
 
         assertThat(workingDirectory.resolve("command")).hasContent("-Da-Db-Dc");
         Path training = workingDirectory.resolve("training");
-        await().atMost(NodeProcess.TIMEOUT).until(() -> Files.exists(training));
+        eventually().until(() -> Files.exists(training));
         assertThat(training).isEmptyFile();
     }
 

@@ -1,11 +1,13 @@
 package io.raftqueue.system.launcher;
 
+import static io.raftqueue.system.harness.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.pages.FreeAddresses;
 import io.raftqueue.system.harness.Launch;
 import io.raftqueue.system.harness.NodeProcess;
+import io.raftqueue.system.harness.ProcessFixture;
 import io.raftqueue.system.harness.Processes;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -19,33 +21,28 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Sets up a secure cluster as a user would, by running the next steps that each command prints. */
 @DisabledOnOs(OS.WINDOWS)
-class SecureClusterIT {
+class SecureClusterIT extends ProcessFixture {
     private static final String CA = "--cacert certs/ca.pem ";
-
-    @RegisterExtension
-    final Processes processes = new Processes();
 
     private final FreeAddresses addresses = new FreeAddresses();
     private final List<NodeProcess> nodes = new ArrayList<>();
     private String ops = "";
     private String messages = "";
 
-    private NodeProcess runSuccessfully(String command) throws Exception {
-        NodeProcess process = processes.start(command);
-        assertThat(process.awaitExit()).as("%s", process).isZero();
-        return process;
-    }
-
     private String token(String words) throws Exception {
-        return runSuccessfully("token " + words).out().get(0);
+        return processes.run("token " + words).get(0);
     }
 
     private static String bearer(String token) {
         return "-H Authorization:\u00a0Bearer\u00a0" + token + " ";
+    }
+
+    /** Returns the lines of stderr of all nodes. */
+    private Stream<String> errors() {
+        return nodes.stream().flatMap(node -> node.err().stream());
     }
 
     private String curl(String arguments) throws Exception {
@@ -63,9 +60,9 @@ class SecureClusterIT {
     @BeforeEach
     void startWithPrintedCommands() throws Exception {
         Launch launch = withShortLivedKeys();
-        NodeProcess certs = runSuccessfully("certs -cluster=shop node01=localhost node02=localhost node03=localhost");
+        List<String> certs = processes.run("certs -cluster=shop node01=localhost node02=localhost node03=localhost");
         ops = token("ops admin");
-        for (String line : certs.out()) {
+        for (String line : certs) {
             if (line.startsWith("  queue -id=")) {
                 nodes.add(processes.start(addresses.free(line.substring("  queue ".length())), launch));
             } else if (line.startsWith("  curl ") && line.endsWith("/messages")) {
@@ -73,7 +70,7 @@ class SecureClusterIT {
             }
         }
         assertThat(nodes).hasSize(3);
-        await().atMost(NodeProcess.TIMEOUT)
+        eventually()
                 .until(() ->
                         curl(CA + messages.replaceFirst("/queues.*", "/readyz")).startsWith("200"));
     }
@@ -85,7 +82,7 @@ class SecureClusterIT {
         String worker = token("worker receive");
 
         // Nodes reload the tokens every second, and the worker's token is the newest.
-        await().atMost(NodeProcess.TIMEOUT)
+        eventually()
                 .until(() -> curl(CA + bearer(worker) + "-X POST " + messages.replace("/messages", "/receive"))
                         .startsWith("404 "));
         assertThat(curl(CA + bearer(shop) + "-d hello " + messages)).startsWith("201 {\"id\":\"1\"}");
@@ -99,9 +96,8 @@ class SecureClusterIT {
         assertThat(curl(CA + bearer(worker) + "-d hello " + messages))
                 .startsWith("403 ")
                 .contains("needs role send");
-        await().until(() -> nodes.stream()
-                .anyMatch(node -> node.err().stream()
-                        .anyMatch(line -> line.matches(".* AUDIT \\S+ from \\S+: refused with 40[13]: POST .*"))));
+        await().until(() ->
+                errors().anyMatch(line -> line.matches(".* AUDIT \\S+ from \\S+: refused with 40[13]: POST .*")));
         assertThat(curl(bearer(shop) + "-d hello " + messages.replace("https:", "http:")))
                 .startsWith("400 ")
                 .contains("https");
@@ -121,43 +117,32 @@ class SecureClusterIT {
     @Tag("campaign")
     void aNewNodeNeedsOnlyItsCertificate() throws Exception {
         String http = messages.replaceFirst("https://([^/]*).*", "$1");
-        runSuccessfully("certs -cluster=shop node04=localhost");
-        NodeProcess joined = processes.start(
-                "-id=node04 -raddr=localhost:%d -haddr=localhost:%d -paddr=%s -tls=certs -access=access.txt"
-                        .formatted(processes.freePort(), processes.freePort(), http));
+        processes.run("certs -cluster=shop node04=localhost");
+        NodeProcess joined = processes.startNode("node04", "-paddr=" + http + " -tls=certs -access=access.txt");
         joined.awaitLine("node04 is follower .*");
-        await().atMost(NodeProcess.TIMEOUT)
+        eventually()
                 .until(() -> nodes.stream()
                         .allMatch(node -> node.err().stream()
                                 .anyMatch(
                                         line -> line.matches(".* AUDIT node04 from localhost:\\d+: became a member"))));
 
-        runSuccessfully("certs -dir=others -cluster=shop node05=localhost");
-        int raft = processes.freePort();
-        NodeProcess untrusted = processes.start(
-                "-id=node05 -raddr=localhost:%d -haddr=localhost:%d -paddr=%s -tls=others -ca=certs/ca.pem -access=access.txt"
-                        .formatted(raft, processes.freePort(), http));
+        processes.run("certs -dir=others -cluster=shop node05=localhost");
+        NodeProcess untrusted =
+                processes.startNode("node05", "-paddr=" + http + " -tls=others -ca=certs/ca.pem -access=access.txt");
         untrusted.awaitLine("node05 waits to join .*no TLS connection: .*");
-        await().atMost(NodeProcess.TIMEOUT)
-                .until(() -> nodes.stream()
-                        .anyMatch(node ->
-                                node.err().stream().anyMatch(line -> line.contains("rejected a connection from "))));
+        eventually().until(() -> errors().anyMatch(line -> line.contains("rejected a connection from ")));
 
         Files.writeString(processes.directory().resolve("ops.token"), ops + "\n");
-        NodeProcess status = runSuccessfully("status " + http + " --ca=certs/ca.pem --token-file=ops.token");
-        assertThat(status.out())
-                .anyMatch(line -> line.startsWith("node04 "))
-                .noneMatch(line -> line.startsWith("node05 "));
+        List<String> status = processes.run("status " + http + " --ca=certs/ca.pem --token-file=ops.token");
+        assertThat(status).anyMatch(line -> line.startsWith("node04 ")).noneMatch(line -> line.startsWith("node05 "));
         assertThat(untrusted.isAlive()).isTrue();
         String login = " --server=" + http + " --ca=certs/ca.pem --token-file=ops.token";
-        assertThat(runSuccessfully("backup shop.backup" + login).out().get(0)).contains("\"file\":\"shop.backup\"");
-        assertThat(runSuccessfully("restore shop.backup restored").out().get(0)).startsWith("restored has 0 messages");
-        assertThat(runSuccessfully("members lead node02" + login).out()).containsExactly("node02 leads");
+        assertThat(processes.run("backup shop.backup" + login).get(0)).contains("\"file\":\"shop.backup\"");
+        assertThat(processes.run("restore shop.backup restored").get(0)).startsWith("restored has 0 messages");
+        assertThat(processes.run("members lead node02" + login)).containsExactly("node02 leads");
 
         // Revoke the node, as when its key may be compromised.
         Files.writeString(processes.directory().resolve("access.txt"), "node04 refused\n", StandardOpenOption.APPEND);
-        await().atMost(NodeProcess.TIMEOUT)
-                .until(() -> nodes.stream()
-                        .anyMatch(node -> node.err().stream().anyMatch(line -> line.contains("is locked out"))));
+        eventually().until(() -> errors().anyMatch(line -> line.contains("is locked out")));
     }
 }

@@ -6,34 +6,30 @@ import static org.awaitility.Awaitility.await;
 import io.raftqueue.server.client.CommandRun;
 import io.raftqueue.system.harness.Launch;
 import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.Processes;
-import io.raftqueue.system.harness.ThreeNodeCluster;
+import io.raftqueue.system.harness.NodeSpec;
+import io.raftqueue.system.harness.ThreeNodeFixture;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.io.PrintStream;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** SIGTERM and SIGINT shut a node down gracefully, with exit code 0, within ten seconds. */
 @DisabledOnOs(OS.WINDOWS)
-class ShutdownIT {
-    @RegisterExtension
-    final Processes processes = new Processes();
+class ShutdownIT extends ThreeNodeFixture {
 
     @Test
     @Tag("gate")
     void leaderTransfersLeadershipSoSendsContinue() throws Exception {
-        var cluster = new ThreeNodeCluster(processes).startAll();
+        cluster.startAll();
         int leader = cluster.leader();
         int follower = (leader + 1) % 3;
         cluster.send(follower, "before");
@@ -53,12 +49,9 @@ class ShutdownIT {
     @Test
     @Tag("gate")
     void ctrlCStopsSingleNodeAndNodeWaitingToJoin() throws Exception {
-        NodeProcess alone =
-                processes.start("-leader -id=node01 -dir=./tmp/node01 -raddr=localhost:%d -haddr=localhost:%d"
-                        .formatted(processes.freePort(), processes.freePort()));
-        NodeProcess waiting = processes.start("-id=node02 -dir=./tmp/node02 -raddr=localhost:%d -haddr=localhost:%d"
-                .formatted(processes.freePort(), processes.freePort()));
-        alone.awaitLine("node01 is leader of .*");
+        NodeProcess alone = processes.startNode("node01", "-leader");
+        NodeProcess waiting = processes.startNode("node02", "");
+        alone.awaitLeadership();
         waiting.awaitLine("node02 waits .*");
 
         assertThat(alone.interrupt()).isZero();
@@ -68,10 +61,7 @@ class ShutdownIT {
     @Test
     @Tag("gate")
     void hangupIsLoggedAndIsNoRequestedStop() throws Exception {
-        NodeProcess node =
-                processes.start("-leader -id=node01 -dir=./tmp/node01 -raddr=localhost:%d -haddr=localhost:%d"
-                        .formatted(processes.freePort(), processes.freePort()));
-        node.awaitLine("node01 is leader of .*");
+        NodeProcess node = processes.startSingleNode();
 
         assertThat(node.hangUp()).isEqualTo(129);
         assertThat(node.warnings()).singleElement().asString().contains("received SIGHUP");
@@ -85,26 +75,25 @@ class ShutdownIT {
         Path pipe = directory.resolve("log");
         assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor())
                 .isZero();
-        Launch plain = Launch.plain();
-        List<String> shell = List.of(
-                "sh", "-c", "exec 3<>\"$0\"; head -c 65536 /dev/zero >&3; exec \"$@\" >&3 2>&3", pipe.toString());
-        var launch = new Launch(shell, plain.environment(), plain.jvmFlags(), plain.program(), plain.endpoint());
+        Launch launch = Launch.plain()
+                .through(
+                        "sh",
+                        "-c",
+                        "exec 3<>\"$0\"; head -c 65536 /dev/zero >&3; exec \"$@\" >&3 2>&3",
+                        pipe.toString());
         String token = CommandRun.queue(Map.of(), "token", "shop", "send", "-access=" + directory.resolve("access.txt"))
                 .out()
                 .strip();
-        String address = "localhost:" + processes.freePort();
-        try (NodeProcess node = NodeProcess.start(
-                directory,
-                "-leader -id=node01 -dir=data -access=access.txt -raddr=localhost:%d -haddr=%s"
-                        .formatted(processes.freePort(), address),
-                launch)) {
+        String flags = "-leader -access=access.txt "
+                + NodeSpec.onFreePorts("node01", "data").flags();
+        try (NodeProcess node = NodeProcess.start(directory, flags, launch)) {
             await().ignoreExceptions().until(() -> node.get("/readyz").status() == 200);
 
             assertThat(node.post("/queues/orders/messages", "no token").status())
                     .as("a request that is written to the audit log")
                     .isEqualTo(401);
             CommandRun send = CommandRun.queue(
-                    Map.of("RAFTQUEUE_TOKEN", token), "send", "orders", "stored", "--server=" + address);
+                    Map.of("RAFTQUEUE_TOKEN", token), "send", "orders", "stored", "--server=" + node.http());
             assertThat(send.code()).as(send.err()).isZero();
             assertThat(node.terminate()).isZero();
         }
@@ -113,12 +102,9 @@ class ShutdownIT {
     @Test
     @Tag("gate")
     void longPollGetsResponseBeforeShutdown() throws Exception {
-        int http = processes.freePort();
-        NodeProcess node =
-                processes.start("-leader -id=node01 -dir=./tmp/node01 -raddr=localhost:%d -haddr=localhost:%d"
-                        .formatted(processes.freePort(), http));
-        node.awaitLine("node01 is leader of .*");
-        try (var socket = new Socket("localhost", http)) {
+
+        NodeProcess node = processes.startSingleNode();
+        try (var socket = new Socket("localhost", node.http().port())) {
             var request = new PrintStream(socket.getOutputStream(), true, StandardCharsets.US_ASCII);
             var response =
                     new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.US_ASCII));

@@ -1,31 +1,27 @@
 package io.raftqueue.system.launcher;
 
+import static io.raftqueue.system.harness.NodeProcess.assertStatus;
+import static io.raftqueue.system.harness.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.Processes;
-import io.raftqueue.system.harness.ThreeNodeCluster;
+import io.raftqueue.system.harness.ThreeNodeFixture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 @DisabledOnOs(OS.WINDOWS)
-class StatusIT {
-    @RegisterExtension
-    final Processes processes = new Processes();
+class StatusIT extends ThreeNodeFixture {
 
     /** The removed node still knows the leader, but cannot serve messages. */
     @Test
     @Tag("slow")
     void printsMemberTableAndReportsRemovedNode() throws Exception {
-        var cluster = new ThreeNodeCluster(processes).startAll();
+        cluster.startAll();
 
-        await("node02 is ready and reaches the others")
-                .atMost(NodeProcess.TIMEOUT)
+        eventually("node02 is ready and reaches the others")
                 .until(() -> cluster.node(1).get("/readyz").status() == 200
                         && !cluster.node(1)
                                 .get("/members")
@@ -46,7 +42,7 @@ class StatusIT {
                         line -> assertThat(line).contains("node01", cluster.raftAddress(0), cluster.httpAddress(0)));
         assertThat(status.out()).filteredOn(line -> line.contains("Leader")).hasSize(1);
 
-        assertThat(cluster.node(0).delete("/members/node03").status()).isEqualTo(204);
+        assertStatus(204, cluster.node(0).delete("/members/node03"));
         cluster.node(2).awaitLine("node03 was removed from cluster \\S+: stop it");
 
         NodeProcess removed = processes.start("status " + cluster.httpAddress(2));
@@ -58,13 +54,9 @@ class StatusIT {
     @Test
     @Tag("gate")
     void nodeWaitingToJoinGivesExitCodeOne() throws Exception {
-        int http = processes.freePort();
-        processes
-                .start("-id=node01 -dir=./tmp/node01 -raddr=localhost:%d -haddr=localhost:%d"
-                        .formatted(processes.freePort(), http))
-                .awaitLine("node01 waits .*");
+        NodeProcess node = processes.startNode("node01", "").awaitLine("node01 waits .*");
 
-        NodeProcess status = processes.start("status localhost:" + http);
+        NodeProcess status = processes.start("status " + node.http());
 
         assertThat(status.awaitExit()).isEqualTo(1);
         assertThat(status.out().get(0)).isEqualTo("cluster -, leader -, term 0, seen by node01");

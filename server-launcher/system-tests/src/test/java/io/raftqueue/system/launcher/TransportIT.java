@@ -1,22 +1,20 @@
 package io.raftqueue.system.launcher;
 
+import static io.raftqueue.system.harness.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.internal.base.text.HostPort;
 import io.raftqueue.internal.engine.jgroups.stack.Stacks;
 import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.Processes;
-import io.raftqueue.system.harness.ThreeNodeCluster;
+import io.raftqueue.system.harness.ProcessCluster;
+import io.raftqueue.system.harness.ThreeNodeFixture;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -24,12 +22,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The flags of the transports, and JGroups stacks under real faults. */
 @Tag("slow")
-class TransportIT {
-    private static final Duration TIMEOUT = Duration.ofSeconds(90);
+class TransportIT extends ThreeNodeFixture {
     private static final String SHIPPED = " -transport=jgroups";
-
-    @RegisterExtension
-    final Processes processes = new Processes();
 
     @TempDir
     Path files;
@@ -41,7 +35,6 @@ class TransportIT {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void survivesAFrozenFollowerAndAKilledLeaderOnTwoPorts(boolean stockTcp) throws Exception {
-        var cluster = new ThreeNodeCluster(processes);
         // The frozen member stays in the view, so the sends cannot have waited for its exclusion.
         String xml = Stacks.tcp(IntStream.range(0, 3).map(node -> port(cluster.raftAddress(node))))
                 .replace("timeout=\"8000\"", "timeout=\"600000\"");
@@ -62,18 +55,18 @@ class TransportIT {
         List<String> sent = new ArrayList<>();
         for (int i = 0; i < 40; i++) { // more than the socket buffers hold
             sent.add(i + "x".repeat(500_000));
-            assertThat(cluster.send(leader, sent.get(i)).status()).isEqualTo(201);
+            cluster.store(leader, sent.get(i));
         }
         cluster.node(follower).thaw();
         cluster.node(leader).kill();
-        await().atMost(TIMEOUT)
+        eventually()
                 .until(() -> cluster.node(follower).get("/readyz").status() == 200
-                        && !cluster.node(follower).stat("leader").equals(ThreeNodeCluster.id(leader)));
+                        && !cluster.node(follower).stat("leader").equals(ProcessCluster.id(leader)));
         assertThat(cluster.drain(follower).equals(sent)).isTrue();
 
         cluster.start(leader, cluster.commandLine(leader) + (stockTcp ? flag : ""));
         cluster.awaitFormed();
-        assertThat(cluster.node(follower).terminate()).isZero();
+        cluster.stop(follower);
         assertThat(cluster.node(follower).out()).noneMatch(line -> line.contains("GMS"));
         if (!stockTcp) {
             for (int node = 0; node < 3; node++) {
@@ -108,13 +101,12 @@ class TransportIT {
     @ParameterizedTest
     @CsvSource({"direct,jgroups", "jgroups,direct"})
     void joinerOfTheOtherTransportExitsWithTheRemedy(String right, String wrong) throws Exception {
-        var cluster = new ThreeNodeCluster(processes);
-        NodeProcess first = cluster.start(0, cluster.commandLine(0) + " -transport=" + right);
-        NodeProcess joiner = cluster.start(1, cluster.commandLine(1) + " -transport=" + wrong);
-        assertThat(joiner.awaitExit(TIMEOUT)).isEqualTo(1);
+        NodeProcess first = cluster.startWith(0, "-transport=" + right);
+        NodeProcess joiner = cluster.startWith(1, "-transport=" + wrong);
+        assertThat(joiner.awaitExit()).isEqualTo(1);
         assertThat(joiner.err()).anyMatch(line -> line.endsWith("start this node with -transport=" + right));
 
-        cluster.start(1, cluster.commandLine(1) + " -transport=" + right);
-        await().atMost(TIMEOUT).until(() -> ThreeNodeCluster.voters(first) == 2);
+        cluster.startWith(1, "-transport=" + right);
+        first.awaitVoters(2);
     }
 }

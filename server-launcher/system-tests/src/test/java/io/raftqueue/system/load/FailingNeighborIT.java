@@ -11,9 +11,8 @@ import io.raftqueue.RedriveOptions;
 import io.raftqueue.SendOptions;
 import io.raftqueue.Settlement;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.system.harness.Launch;
-import io.raftqueue.system.harness.Processes;
-import io.raftqueue.system.harness.ThreeNodeCluster;
+import io.raftqueue.system.harness.JmxAgent;
+import io.raftqueue.system.harness.ThreeNodeFixture;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -32,7 +31,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * A healthy queue beside one whose messages all fail, on three nodes with 256 MB. {@code -Dneighbor.messages=N} sets the
@@ -41,7 +39,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 @Tag("campaign")
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
-class FailingNeighborIT {
+class FailingNeighborIT extends ThreeNodeFixture {
     private static final int MESSAGES = Integer.getInteger("neighbor.messages", 100_000);
     private static final Duration WARM_UP = Duration.ofSeconds(5);
     private static final Duration PATIENCE = Duration.ofMinutes(10);
@@ -55,10 +53,6 @@ class FailingNeighborIT {
     /** The {@link RaftThreadWork} that a phase may take for each failing message and each healthy send. Retries take 3,000. */
     private static final long MAX_WORK_BYTES = 15_000;
 
-    @RegisterExtension
-    final Processes processes = new Processes();
-
-    private final ThreeNodeCluster cluster = new ThreeNodeCluster(processes, 3, Launch.plain());
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private final List<RaftThreadWork> work = new ArrayList<>();
     private long phaseNanos;
@@ -73,10 +67,13 @@ class FailingNeighborIT {
     @BeforeEach
     void start() {
         for (int node = 0; node < 3; node++) {
-            work.add(new RaftThreadWork(processes.freePort()));
+            work.add(new RaftThreadWork(JmxAgent.onFreePort()));
             cluster.environment(
                     node,
-                    Map.of("JAVA_TOOL_OPTIONS", "-Xmx256m " + work.get(node).jvmOptions()));
+                    Map.of(
+                            "JAVA_TOOL_OPTIONS",
+                            "-Xmx256m "
+                                    + String.join(" ", work.get(node).agent().jvmFlags())));
         }
         cluster.startAll();
         neighbor = client();

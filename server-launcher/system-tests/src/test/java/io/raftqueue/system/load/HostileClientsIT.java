@@ -2,9 +2,7 @@ package io.raftqueue.system.load;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftqueue.internal.base.text.HostPort;
-import io.raftqueue.system.harness.Processes;
-import io.raftqueue.system.harness.ThreeNodeCluster;
+import io.raftqueue.system.harness.ThreeNodeFixture;
 import io.raftqueue.system.traffic.Load;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -12,11 +10,9 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Checks that clients that idle, never finish, send oversized bodies or disconnect do not slow down the others. Normal
@@ -24,15 +20,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * {@code -Dqueue.strict=true} selects those for an idle one.
  */
 @Tag("strict")
-class HostileClientsIT {
+class HostileClientsIT extends ThreeNodeFixture {
     private static final double MIN_RATIO = Boolean.getBoolean("queue.strict") ? 0.8 : 0.1;
     private static final int TURNS = 3;
     private static final long TURN_MILLIS = 2_000;
-
-    @RegisterExtension
-    final Processes processes = new Processes();
-
-    private final CountDownLatch never = new CountDownLatch(1);
 
     /** One kind of client misbehaviour, called repeatedly for the duration of a period. */
     private interface Misbehaviour {
@@ -41,13 +32,11 @@ class HostileClientsIT {
 
     @Test
     void wellBehavedClientsKeepTheirThroughput() throws Exception {
-        var cluster = new ThreeNodeCluster(processes).startAll();
-        String address = cluster.httpAddress(0);
-        var server = new InetSocketAddress(
-                "localhost", HostPort.parse(address, HostPort.Use.CONNECT).port());
+        cluster.startAll();
+        var server = new InetSocketAddress("localhost", cluster.node(0).http().port());
 
         try (Load load = Load.on(cluster, List.of(0, 1, 2), 8, 0)) {
-            never.await(5, TimeUnit.SECONDS); // warm up
+            TimeUnit.SECONDS.sleep(5); // warm up
             compare(load, "100 idle connections", server, this::idle);
             compare(load, "300 endless bodies", server, this::endless);
             compare(load, "10 MB bodies", server, this::tooLarge);
@@ -62,7 +51,7 @@ class HostileClientsIT {
         var disturbed = new ArrayList<Double>();
         for (int turn = 0; turn < TURNS; turn++) {
             long start = System.nanoTime();
-            never.await(TURN_MILLIS, TimeUnit.MILLISECONDS);
+            TimeUnit.MILLISECONDS.sleep(TURN_MILLIS);
             long hostile = System.nanoTime();
             baseline.add(load.perSecond(start, hostile));
             var sockets = new ArrayList<Socket>();
@@ -87,7 +76,7 @@ class HostileClientsIT {
         while (sockets.size() < 100) {
             sockets.add(connect(server));
         }
-        never.await(100, TimeUnit.MILLISECONDS);
+        TimeUnit.MILLISECONDS.sleep(100);
     }
 
     private void endless(List<Socket> sockets, InetSocketAddress server) throws IOException, InterruptedException {
@@ -99,7 +88,7 @@ class HostileClientsIT {
         for (Socket socket : sockets) {
             write(socket, "10\r\n0123456789abcdef\r\n");
         }
-        never.await(100, TimeUnit.MILLISECONDS);
+        TimeUnit.MILLISECONDS.sleep(100);
     }
 
     private void tooLarge(List<Socket> sockets, InetSocketAddress server) throws IOException, InterruptedException {
@@ -111,7 +100,7 @@ class HostileClientsIT {
             assertThat(new String(socket.getInputStream().readNBytes(12), StandardCharsets.US_ASCII))
                     .isEqualTo("HTTP/1.1 413");
         }
-        never.await(100, TimeUnit.MILLISECONDS);
+        TimeUnit.MILLISECONDS.sleep(100);
     }
 
     private void hangUp(List<Socket> sockets, InetSocketAddress server) throws IOException, InterruptedException {
@@ -120,7 +109,7 @@ class HostileClientsIT {
                 write(socket, line + " HTTP/1.1\r\nHost: x\r\nContent-Length: 1000\r\n\r\nhalf of it");
             }
         }
-        never.await(10, TimeUnit.MILLISECONDS);
+        TimeUnit.MILLISECONDS.sleep(10);
     }
 
     private static Socket connect(InetSocketAddress server) throws IOException {

@@ -12,8 +12,10 @@ import io.raftqueue.RaftQueueClient;
 import io.raftqueue.SendOptions;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.system.harness.Launch;
 import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.Processes;
+import io.raftqueue.system.harness.NodeSpec;
+import io.raftqueue.system.harness.ProcessFixture;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -24,7 +26,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
@@ -35,47 +36,33 @@ import java.util.function.IntFunction;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Legal requests that are large for the node's heap of 64 MB. The node exits at its first OutOfMemoryError. */
 @Tag("slow")
 @Timeout(300)
-class LargeRequestsIT {
+class LargeRequestsIT extends ProcessFixture {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 
     /** Messages of 100 kB, just below the largest batch for this heap. */
     private static final int BATCH = 80;
 
-    @RegisterExtension
-    final Processes processes = new Processes();
-
     private final HttpClient http =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
-    private String address = "";
-    private int raftPort;
+    private final NodeSpec spec = NodeSpec.onFreePorts("node01");
 
     private NodeProcess start() {
-        address = "localhost:" + processes.freePort();
-        raftPort = processes.freePort();
-        return restart();
-    }
-
-    private NodeProcess restart() {
         return processes
-                .start(
-                        "-leader -id=node01 -dir=data -raddr=localhost:%d -haddr=%s".formatted(raftPort, address),
-                        Map.of(),
-                        List.of("-Xmx64m", "-XX:+ExitOnOutOfMemoryError"))
-                .awaitLine("node01 is leader of .*");
+                .start("-leader " + spec.flags(), Launch.plain().withJvmFlags("-Xmx64m", "-XX:+ExitOnOutOfMemoryError"))
+                .awaitLeadership();
     }
 
     private RaftQueueClient client() {
-        return RaftQueueClient.builder().to(address).open();
+        return RaftQueueClient.builder().to(spec.httpAddress()).open();
     }
 
     private HttpResponse<String> request(String method, String path, String body) throws Exception {
         return http.send(
-                HttpRequest.newBuilder(URI.create("http://" + address + path))
+                HttpRequest.newBuilder(URI.create("http://" + spec.httpAddress() + path))
                         .timeout(PATIENCE)
                         .header("Content-Type", "application/json")
                         .method(method, BodyPublishers.ofString(body))
@@ -130,7 +117,7 @@ class LargeRequestsIT {
         }
         assertThat(request("POST", "/snapshot", "").statusCode()).isBetween(200, 299);
         node.kill();
-        node = restart();
+        node = start();
 
         try (RaftQueueClient client = client()) {
             RaftQueue<String> leased =

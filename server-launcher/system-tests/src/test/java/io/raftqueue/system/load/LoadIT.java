@@ -1,42 +1,36 @@
 package io.raftqueue.system.load;
 
+import static io.raftqueue.system.harness.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.Processes;
-import io.raftqueue.system.harness.ThreeNodeCluster;
+import io.raftqueue.system.harness.ThreeNodeFixture;
 import io.raftqueue.system.traffic.Load;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Measures the effect on clients while one member is frozen or a new one joins. The bounds allow for a busy machine;
  * {@code -Dqueue.strict=true} selects those for an idle one.
  */
 @Tag("strict")
-class LoadIT {
+class LoadIT extends ThreeNodeFixture {
     private static final boolean STRICT = Boolean.getBoolean("queue.strict");
     private static final int BACKLOG = STRICT ? 10_000 : 2_000;
 
-    @RegisterExtension
-    final Processes processes = new Processes();
-
     private static long pause(Duration duration) throws InterruptedException {
         long from = System.nanoTime();
-        new CountDownLatch(1).await(duration.toMillis(), TimeUnit.MILLISECONDS);
+        Thread.sleep(duration.toMillis());
         return from;
     }
 
     @Test
     void frozenFollowerDoesNotSlowSends() throws Exception {
-        var cluster = new ThreeNodeCluster(processes).startAll();
+        cluster.startAll();
         int leader = cluster.leader();
         int frozen = (leader + 1) % 3;
         int other = (leader + 2) % 3;
@@ -61,8 +55,7 @@ class LoadIT {
                     .isGreaterThan(baseline * (STRICT ? 0.8 : 0.1));
             assertThat(load.failed()).isZero();
         }
-        await("the frozen follower has caught up")
-                .atMost(NodeProcess.TIMEOUT)
+        eventually("the frozen follower has caught up")
                 .until(() -> cluster.node(frozen)
                         .stat("applied_index")
                         .equals(cluster.node(leader).stat("applied_index")));
@@ -70,18 +63,15 @@ class LoadIT {
 
     @Test
     void newMemberCatchesUpUnderLoadWithoutFailedSends() throws Exception {
-        var cluster = new ThreeNodeCluster(processes).startAll();
+        cluster.startAll();
         try (Load filling = Load.on(cluster, List.of(0, 1, 2), 12, 0)) {
-            await().atMost(NodeProcess.TIMEOUT).until(() -> filling.count() >= BACKLOG);
+            eventually().until(() -> filling.count() >= BACKLOG);
         }
-        int raft = processes.freePort();
-        NodeProcess joiner = processes.start("-id=node04 -dir=./tmp/node04 -raddr=localhost:%d -haddr=localhost:%d"
-                .formatted(raft, processes.freePort()));
-        joiner.awaitLine("node04 waits .*");
+        NodeProcess joiner = processes.startNode("node04", "").awaitLine("node04 waits .*");
 
         try (Load load = Load.on(cluster, List.of(0, 1, 2), 6, 500)) {
             long start = pause(Duration.ofSeconds(1));
-            cluster.node(1).post("/join", "{\"id\":\"node04\",\"address\":\"localhost:" + raft + "\"}");
+            cluster.node(1).post("/join", "{\"id\":\"node04\",\"address\":\"" + joiner.raftAddress() + "\"}");
             await("node04 is a voter with little lag")
                     .atMost(STRICT ? Duration.ofSeconds(15) : NodeProcess.TIMEOUT)
                     .pollInterval(Duration.ofMillis(50))

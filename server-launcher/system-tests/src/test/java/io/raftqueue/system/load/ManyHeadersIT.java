@@ -2,8 +2,9 @@ package io.raftqueue.system.load;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.system.harness.Launch;
 import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.Processes;
+import io.raftqueue.system.harness.ProcessFixture;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -13,33 +14,25 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Large HTTP batches in which every message has many headers, on a node with 256 MB. */
 @Tag("campaign")
-class ManyHeadersIT {
+class ManyHeadersIT extends ProcessFixture {
     private static final int BATCH_SIZE = 20_000;
-
-    @RegisterExtension
-    final Processes processes = new Processes();
 
     private final HttpClient client =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
-    private String http = "";
-
     /** As objects, these headers would take ten times their encoded size, and each batch a quarter of the heap. */
     @Test
     void acceptsConcurrentLargeBatchesWithManyHeaders() throws Exception {
-        http = "localhost:" + processes.freePort();
-        NodeProcess node = start(
-                "-leader -id=node01 -dir=data -raddr=localhost:%d -haddr=%s".formatted(processes.freePort(), http));
+        // As the Dockerfile starts it, and with the default heap of the harness.
+        NodeProcess node = processes.startSingleNode(Launch.plain().withJvmFlags("-XX:+ExitOnOutOfMemoryError"));
         String headers = IntStream.range(0, 20)
                 .mapToObj(i -> "\"h" + i + "\":\"v" + i + "\"")
                 .collect(Collectors.joining(","));
@@ -48,7 +41,7 @@ class ManyHeadersIT {
                 + "]}";
         List<CompletableFuture<HttpResponse<String>>> responses = new ArrayList<>();
         for (int i = 0; i < 4; i++) {
-            responses.add(client.sendAsync(post("/queues/headers/messages:batch", body), BodyHandlers.ofString()));
+            responses.add(client.sendAsync(batch(node, body), BodyHandlers.ofString()));
         }
         for (CompletableFuture<HttpResponse<String>> response : responses) {
             assertThat(response.get().statusCode()).as(response.get().body()).isIn(201, 429);
@@ -57,15 +50,9 @@ class ManyHeadersIT {
         assertThat(node.terminate()).isZero();
     }
 
-    /** Starts the node as the Dockerfile does; {@link NodeProcess} gives it a heap of 256 MB. */
-    private NodeProcess start(String commandLine) {
-        return processes
-                .start(commandLine, Map.of(), List.of("-XX:+ExitOnOutOfMemoryError"))
-                .awaitLine("node01 is leader of .*");
-    }
-
-    private HttpRequest post(String path, String body) {
-        return HttpRequest.newBuilder(URI.create("http://" + http + path + "?timeout=60s"))
+    private static HttpRequest batch(NodeProcess node, String body) {
+        return HttpRequest.newBuilder(
+                        URI.create("http://" + node.http() + "/queues/headers/messages:batch?timeout=60s"))
                 .header("Content-Type", "application/json")
                 .POST(BodyPublishers.ofString(body))
                 .build();

@@ -6,8 +6,7 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.system.harness.HttpConnection;
-import io.raftqueue.system.harness.Processes;
-import io.raftqueue.system.harness.ThreeNodeCluster;
+import io.raftqueue.system.harness.ThreeNodeFixture;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -27,7 +26,6 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Checks that long-polling HTTP consumers need no threads: many wait at one follower, then each gets a message or an outcome. Use
@@ -35,14 +33,11 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 @Tag("campaign")
 @Timeout(240)
-class ManyLongPollsIT {
+class ManyLongPollsIT extends ThreeNodeFixture {
     private static final int CLIENTS = Integer.getInteger("crowd", 1_500);
     private static final int MAX_THREADS = 64;
     private static final int CONNECT_BATCH = 200;
     private static final Pattern ID = Pattern.compile("\"id\":\"([0-9]+)\"");
-
-    @RegisterExtension
-    final Processes processes = new Processes();
 
     private final TreeSet<Long> received = new TreeSet<>();
     private int responses;
@@ -54,7 +49,7 @@ class ManyLongPollsIT {
 
     @Test
     void eachWaitingClientGetsOneMessage() throws Exception {
-        var cluster = new ThreeNodeCluster(processes).startAll();
+        cluster.startAll();
         int leader = cluster.leader();
         int follower = (leader + 1) % 3;
         try (Selector selector = Selector.open();
@@ -90,7 +85,7 @@ class ManyLongPollsIT {
 
     @Test
     void eachWaitingCallerGetsItsOutcome() throws Exception {
-        var cluster = new ThreeNodeCluster(processes).startAll();
+        cluster.startAll();
         int follower = (cluster.leader() + 1) % 3;
         try (Selector selector = Selector.open();
                 RaftQueueClient client = RaftQueueClient.builder()

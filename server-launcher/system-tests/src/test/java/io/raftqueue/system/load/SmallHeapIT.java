@@ -6,32 +6,25 @@ import static org.awaitility.Awaitility.await;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.system.harness.Launch;
 import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.Processes;
-import io.raftqueue.system.harness.ThreeNodeCluster;
+import io.raftqueue.system.harness.ProcessCluster;
+import io.raftqueue.system.harness.ProcessFixture;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Nodes with a small heap. There, a batch of the default maximum size is larger than every network buffer and log cache. */
-class SmallHeapIT {
+class SmallHeapIT extends ProcessFixture {
     private static final List<byte[]> BATCH = Collections.nCopies(16, new byte[1_000_000]);
     private static final Duration TIMEOUT = Duration.ofSeconds(40);
 
-    @RegisterExtension
-    final Processes processes = new Processes();
-
-    private final ThreeNodeCluster cluster = new ThreeNodeCluster(processes);
-
-    private NodeProcess start(int node) {
-        return processes.start(cluster.commandLine(node), Map.of(), List.of("-Xmx128m"));
-    }
+    private final ProcessCluster cluster =
+            new ProcessCluster(processes, 3, Launch.plain().withJvmFlags("-Xmx128m"));
 
     /** Sends one batch through each of these nodes at the same time. */
     private void sendThrough(int... nodes) {
@@ -56,16 +49,16 @@ class SmallHeapIT {
     @Test
     @Tag("slow")
     void largeBatchesReplicateAndARestartedNodeCatchesUp() throws Exception {
-        NodeProcess leader = start(0).awaitLine("node01 is leader of .*");
-        NodeProcess follower = start(1);
-        NodeProcess lagging = start(2);
-        await().atMost(TIMEOUT).until(() -> ThreeNodeCluster.voters(leader) == 3);
+        NodeProcess leader = cluster.start(0).awaitLeadership();
+        NodeProcess follower = cluster.start(1);
+        NodeProcess lagging = cluster.start(2);
+        await().atMost(TIMEOUT).until(() -> leader.voters() == 3);
 
         sendThrough(1, 2);
         lagging.terminate();
         sendThrough(0);
         sendThrough(1);
-        NodeProcess restarted = start(2);
+        NodeProcess restarted = cluster.start(2);
 
         for (NodeProcess node : List.of(leader, follower, restarted)) {
             await().atMost(TIMEOUT)

@@ -1,13 +1,13 @@
 package io.raftqueue.system.operations;
 
+import static io.raftqueue.system.harness.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.raftqueue.server.client.NodeClient.Response;
 import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.Processes;
-import io.raftqueue.system.harness.ThreeNodeCluster;
+import io.raftqueue.system.harness.NodeSpec;
+import io.raftqueue.system.harness.ThreeNodeFixture;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -21,17 +21,13 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Runs {@code queue backup} on a cluster under load, then {@code queue restore} into a new cluster. */
 @Tag("campaign")
-class BackupIT {
+class BackupIT extends ThreeNodeFixture {
     private static final int SENDERS = 40;
     private static final int PER_SECOND = 1_000;
     private static final String ORDERS = "/queues/orders";
-
-    @RegisterExtension
-    final Processes processes = new Processes();
 
     private final NavigableMap<Long, String> acknowledged = new ConcurrentSkipListMap<>();
     private final Set<Long> taken = ConcurrentHashMap.newKeySet();
@@ -80,7 +76,7 @@ class BackupIT {
 
     @Test
     void restoresMessagesAcknowledgedBeforeBackupInOrder() throws Exception {
-        var cluster = new ThreeNodeCluster(processes).startAll();
+        cluster.startAll();
         List<Thread> clients = new ArrayList<>();
         for (int i = 0; i < SENDERS; i++) {
             int sender = i;
@@ -88,27 +84,24 @@ class BackupIT {
         }
         clients.add(new Thread(() -> take(cluster.node(1))));
         clients.forEach(Thread::start);
-        await().atMost(NodeProcess.TIMEOUT).until(() -> acknowledged.size() > 3_000);
+        eventually().until(() -> acknowledged.size() > 3_000);
 
         Map<Long, String> before = Map.copyOf(acknowledged);
-        NodeProcess backup = processes.start("backup shop.backup --server=" + cluster.httpAddress(2));
-        assertThat(backup.awaitExit()).as("%s", backup).isZero();
+        processes.run("backup shop.backup --server=" + cluster.httpAddress(2));
         int during = acknowledged.size();
-        await().atMost(NodeProcess.TIMEOUT).until(() -> acknowledged.size() > during + 500);
+        eventually().until(() -> acknowledged.size() > during + 500);
         stopped = true;
         for (Thread client : clients) {
             client.join();
         }
 
-        NodeProcess restore = processes.start("restore shop.backup restored");
-        assertThat(restore.awaitExit()).as("%s", restore).isZero();
-        String members = "new01=localhost:%d,new02=localhost:%d".formatted(processes.freePort(), processes.freePort());
-        NodeProcess first = processes.start(
-                "-id=new01 -dir=restored -haddr=localhost:" + processes.freePort() + " -members=" + members);
-        NodeProcess second = processes.start(
-                "-id=new02 -dir=second -haddr=localhost:" + processes.freePort() + " -members=" + members);
-        await().atMost(NodeProcess.TIMEOUT).until(() -> ThreeNodeCluster.voters(first) == 2);
-        await().atMost(NodeProcess.TIMEOUT).until(() -> ThreeNodeCluster.voters(second) == 2);
+        processes.run("restore shop.backup restored");
+        List<NodeSpec> members =
+                List.of(NodeSpec.onFreePorts("new01", "restored"), NodeSpec.onFreePorts("new02", "second"));
+        NodeProcess first = processes.start(members.get(0).flagsAmong(members));
+        NodeProcess second = processes.start(members.get(1).flagsAmong(members));
+        first.awaitVoters(2);
+        second.awaitVoters(2);
         long sentLater =
                 first.post(ORDERS + "/messages", "later").json().path("id").asLong();
 

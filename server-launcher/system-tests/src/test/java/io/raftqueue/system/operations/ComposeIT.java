@@ -1,12 +1,13 @@
 package io.raftqueue.system.operations;
 
+import static io.raftqueue.system.harness.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.raftqueue.pages.Page;
 import io.raftqueue.server.DistFiles;
 import io.raftqueue.system.harness.NodeProcess;
+import io.raftqueue.system.harness.ProcessFixture;
 import io.raftqueue.system.harness.Processes;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -21,7 +22,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Runs the manual's commands for {@code dist/compose.yaml}, with each container as a local process that has the variables
@@ -29,13 +29,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * and directories differ; the working directory stands for the volume {@code config}.
  */
 @Tag("campaign")
-class ComposeIT {
+class ComposeIT extends ProcessFixture {
     private static final Pattern RUN =
             Pattern.compile("(?:export (\\w+)=\\$\\()?docker compose run --rm (?:-T )?(\\w+) ([^)]+)\\)?");
     private static final Pattern ADDRESS = Pattern.compile("(\\w*):(\\d+)");
-
-    @RegisterExtension
-    final Processes processes = new Processes();
 
     private final Map<String, Integer> ports = new HashMap<>();
     private final Map<String, String> shell = new HashMap<>();
@@ -85,9 +82,7 @@ class ComposeIT {
             containers.put(node, start(node, ""));
         }
         for (String node : nodes) {
-            await(node)
-                    .atMost(NodeProcess.TIMEOUT)
-                    .until(() -> get(node, "/readyz").startsWith("200 "));
+            eventually(node).until(() -> get(node, "/readyz").startsWith("200 "));
         }
     }
 
@@ -95,7 +90,7 @@ class ComposeIT {
         Matcher run = RUN.matcher(command);
         assertThat(run.matches()).as(command).isTrue();
         NodeProcess container = start(run.group(2), run.group(3));
-        assertThat(container.awaitExit()).as("%s", container).isZero();
+        container.succeeds();
         if (run.group(1) != null) {
             shell.put(run.group(1), String.join("\n", container.out()));
         }

@@ -1,14 +1,13 @@
 package io.raftqueue.system.operations;
 
+import static io.raftqueue.system.harness.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.Prerequisites;
 import io.raftqueue.simulation.TestAuthority;
-import io.raftqueue.system.harness.NodeProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -81,7 +80,7 @@ final class ControlPlane implements AutoCloseable {
                 "--service-account-signing-key-file=accounts.key",
                 "--service-cluster-ip-range=10.0.0.0/24",
                 "--disable-admission-plugins=ServiceAccount,TaintNodesByCondition");
-        await("the API server").atMost(NodeProcess.TIMEOUT).until(() -> {
+        eventually("the API server").until(() -> {
             assertThat(api.isAlive()).as(output("kube-apiserver")).isTrue();
             return spawn("kubectl", "get", "--raw=/readyz").waitFor() == 0
                     && spawn("kubectl", "get", "namespace", "default").waitFor() == 0;

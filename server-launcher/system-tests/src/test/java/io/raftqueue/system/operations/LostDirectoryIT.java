@@ -1,47 +1,26 @@
 package io.raftqueue.system.operations;
 
+import static io.raftqueue.system.harness.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.Processes;
-import io.raftqueue.system.harness.ThreeNodeCluster;
-import java.io.IOException;
-import java.util.ArrayList;
+import io.raftqueue.system.harness.ThreeNodeFixture;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A node whose disk was replaced must never vote, because it no longer has the entries that it acknowledged. */
 @Tag("campaign")
-class LostDirectoryIT {
+class LostDirectoryIT extends ThreeNodeFixture {
     private static final int MESSAGES = 300;
-
-    @RegisterExtension
-    final Processes processes = new Processes();
-
-    private void wipe(int node) throws IOException {
-        Processes.delete(processes.directory().resolve("tmp").resolve(ThreeNodeCluster.id(node)));
-    }
-
-    private static List<String> sendMany(ThreeNodeCluster cluster) throws Exception {
-        var sent = new ArrayList<String>();
-        for (int i = 0; i < MESSAGES; i++) {
-            assertThat(cluster.send(i % 3, "comment " + i).status()).isEqualTo(201);
-            sent.add("comment " + i);
-        }
-        return sent;
-    }
 
     @Test
     void wipedFollowerLosesNothingEvenIfLeaderDiesDuringCatchUp() throws Exception {
-        var cluster = new ThreeNodeCluster(processes).startAll();
-        List<String> sent = sendMany(cluster);
-        cluster.node(1).kill();
-        wipe(1);
+        cluster.startAll();
+        List<String> sent = cluster.storeMany(MESSAGES);
+        cluster.wipe(1);
 
         cluster.start(1);
         cluster.node(1).awaitLine("node02 data .*");
@@ -53,14 +32,12 @@ class LostDirectoryIT {
 
     @Test
     void wipedBootstrapNodeExitsWithRemedy() throws Exception {
-        var cluster = new ThreeNodeCluster(processes).startAll();
+        cluster.startAll();
         String clusterId = cluster.node(0).stat("cluster");
         cluster.send(0, "kept");
-        cluster.node(0).kill();
-        wipe(0);
+        cluster.wipe(0);
 
-        await("both survivors know their new leader")
-                .atMost(NodeProcess.TIMEOUT)
+        eventually("both survivors know their new leader")
                 .until(() -> cluster.node(1).stat("leader").matches("node0[23]")
                         && cluster.node(2).stat("leader").matches("node0[23]"));
 
@@ -82,10 +59,9 @@ class LostDirectoryIT {
 
     @Test
     void suggestedRemedyWorks() throws Exception {
-        var cluster = new ThreeNodeCluster(processes).startAll();
+        cluster.startAll();
         cluster.send(0, "kept");
-        cluster.node(0).kill();
-        wipe(0);
+        cluster.wipe(0);
 
         cluster.start(0, cluster.baseCommandLine(0) + " -paddr=" + cluster.httpAddress(2));
 

@@ -1,13 +1,13 @@
 package io.raftqueue.system.operations;
 
+import static io.raftqueue.system.harness.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.server.client.NodeClient.Response;
 import io.raftqueue.system.harness.NodeProcess;
 import io.raftqueue.system.harness.Processes;
-import io.raftqueue.system.harness.ThreeNodeCluster;
+import io.raftqueue.system.harness.ThreeNodeFixture;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,27 +19,17 @@ import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Destroys two of three data directories under load and recovers the cluster from the third. */
 @Tag("campaign")
-class RecoverIT {
+class RecoverIT extends ThreeNodeFixture {
     private static final int SURVIVOR = 2;
     private static final int SENDERS = 4;
 
-    @RegisterExtension
-    final Processes processes = new Processes();
-
-    private final ThreeNodeCluster cluster = new ThreeNodeCluster(processes);
     /** All message ids ever assigned. */
     private final Set<Long> assignedIds = new ConcurrentSkipListSet<>();
 
     private volatile boolean sending = true;
-
-    /** Starts a node, always with the same command line. */
-    private NodeProcess start(int node) {
-        return cluster.start(node, cluster.membersCommandLine(node));
-    }
 
     private List<Thread> load() {
         return IntStream.range(0, SENDERS)
@@ -68,15 +58,10 @@ class RecoverIT {
         }
     }
 
-    private NodeProcess command(String line) {
-        return processes.start(line);
-    }
-
     private List<Long> exported(Path directory) throws Exception {
-        NodeProcess export = command("export " + directory);
-        assertThat(export.awaitExit()).as(String.join("\n", export.err())).isZero();
+
         var ids = new ArrayList<Long>();
-        for (String line : export.out()) {
+        for (String line : processes.run("export " + directory)) {
             ids.add(new ObjectMapper().readTree(line).path("id").asLong());
         }
         return ids;
@@ -84,11 +69,10 @@ class RecoverIT {
 
     @Test
     void survivorServesAllItsDataAndOthersRejoinEmpty() throws Exception {
-        IntStream.range(0, 3).forEach(this::start);
-        cluster.awaitFormed();
+        cluster.useFixedMembers().startAll();
         List<Thread> senders = load();
-        await().atMost(NodeProcess.TIMEOUT).until(() -> assignedIds.size() > 1_000);
-        NodeProcess early = command("recover " + cluster.directory(SURVIVOR) + " --yes");
+        eventually().until(() -> assignedIds.size() > 1_000);
+        NodeProcess early = processes.start("recover " + cluster.directory(SURVIVOR) + " --yes");
         assertThat(early.awaitExit()).isEqualTo(1);
         assertThat(early.err()).singleElement().asString().contains("is in use by node node03");
 
@@ -106,9 +90,8 @@ class RecoverIT {
         assertThat(held).hasSizeGreaterThan(900);
 
         long start = System.nanoTime();
-        NodeProcess recover = command("recover " + cluster.directory(SURVIVOR) + " --yes");
-        assertThat(recover.awaitExit()).as(String.join("\n", recover.err())).isZero();
-        start(SURVIVOR).awaitLine("node03 is leader .*");
+        processes.run("recover " + cluster.directory(SURVIVOR) + " --yes");
+        cluster.start(SURVIVOR).awaitLine("node03 is leader .*");
         Response next = cluster.node(SURVIVOR).post("/queues/orders/messages", "new");
         assertThat(next.status()).as(next.body()).isEqualTo(201);
         assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofMinutes(1));
@@ -118,17 +101,16 @@ class RecoverIT {
                         assignedIds.stream().mapToLong(item -> item).max().orElseThrow() + 1_000_000);
 
         Files.move(kept, cluster.directory(1));
-        NodeProcess old = start(1);
+        NodeProcess old = cluster.start(1);
         assertThat(old.awaitExit()).isEqualTo(1);
         assertThat(old.err())
                 .anyMatch(line -> line.contains("node03") && line.contains("start this node with an empty one"));
 
         Processes.delete(cluster.directory(1));
-        start(1);
-        start(0);
-        cluster.awaitFormed();
+        cluster.start(1);
+        cluster.rejoin(0);
         cluster.node(SURVIVOR).terminate();
-        NodeProcess late = command("recover " + cluster.directory(SURVIVOR) + " --yes");
+        NodeProcess late = processes.start("recover " + cluster.directory(SURVIVOR) + " --yes");
         assertThat(late.awaitExit()).isEqualTo(1);
         assertThat(late.err())
                 .singleElement()

@@ -5,8 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.system.harness.Launch;
 import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.Processes;
-import io.raftqueue.system.harness.ThreeNodeCluster;
+import io.raftqueue.system.harness.ProcessCluster;
+import io.raftqueue.system.harness.ProcessFixture;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -18,11 +18,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Replaces servers that have {@code -voters} as a platform does, which sees only their readiness and their exit. */
 @Tag("campaign")
-class RolloutIT {
+class RolloutIT extends ProcessFixture {
     private static final int VOTERS = 3;
     private static final int ROLLOUTS = 10;
     private static final int INSTANCES = VOTERS * (ROLLOUTS + 1);
@@ -30,16 +29,13 @@ class RolloutIT {
     /** Killed instances count toward the limit of members for a minute, so a new one may have to wait. */
     private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
-    @RegisterExtension
-    final Processes processes = new Processes();
-
     private final List<String> confirmed = new ArrayList<>();
-    private ThreeNodeCluster cluster;
+    private ProcessCluster cluster;
     private int sent;
 
     @BeforeEach
     void startVoters() {
-        cluster = new ThreeNodeCluster(processes, INSTANCES, Launch.plain());
+        cluster = new ProcessCluster(processes, INSTANCES, Launch.plain());
         IntStream.range(0, VOTERS).forEach(this::startAndAwaitReady);
     }
 
@@ -80,7 +76,7 @@ class RolloutIT {
         String mode = instance == 0 ? "-leader" : "-paddr=" + cluster.httpAddress(instance - 1);
         NodeProcess node =
                 cluster.start(instance, cluster.baseCommandLine(instance) + " -voters=" + VOTERS + " " + mode);
-        await(ThreeNodeCluster.id(instance) + " is ready")
+        await(ProcessCluster.id(instance) + " is ready")
                 .atMost(TIMEOUT)
                 .ignoreExceptionsInstanceOf(IOException.class)
                 .until(() -> node.get("/readyz").status() == 200);
@@ -94,8 +90,7 @@ class RolloutIT {
     }
 
     private void awaitVoters(int... instances) {
-        List<String> ids =
-                IntStream.of(instances).mapToObj(ThreeNodeCluster::id).toList();
+        List<String> ids = IntStream.of(instances).mapToObj(ProcessCluster::id).toList();
         await().atMost(TIMEOUT)
                 .untilAsserted(() -> assertThat(cluster.node(instances[0])
                                 .get("/members")

@@ -1,13 +1,14 @@
 package io.raftqueue.system.operations;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.raftqueue.server.client.NodeClient.Response;
+import io.raftqueue.simulation.SystemCommand;
 import io.raftqueue.system.harness.NodeProcess;
+import io.raftqueue.system.harness.ProcessCluster;
 import io.raftqueue.system.harness.Processes;
-import io.raftqueue.system.harness.ThreeNodeCluster;
+import io.raftqueue.system.harness.ThreeNodeFixture;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -19,77 +20,42 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Follows the operator instructions in the manual and the log (damaged logs, lost disks, backup and restore) exactly,
  * and checks that acknowledged messages survive. Update the test whenever one of those instructions changes.
  */
 @Tag("machine")
-class RunbookIT {
+class RunbookIT extends ThreeNodeFixture {
     private static final List<Integer> ALL = List.of(0, 1, 2);
 
-    @RegisterExtension
-    final Processes processes = new Processes();
-
     private final List<String> sent = new ArrayList<>();
-    private ThreeNodeCluster cluster;
 
     @BeforeEach
     void startCluster() throws Exception {
-        cluster = new ThreeNodeCluster(processes);
-        ALL.forEach(this::start);
-        cluster.awaitFormed();
+        cluster.useFixedMembers().startAll();
         send(0, 3);
-    }
-
-    private void start(int node) {
-        cluster.start(node, cluster.membersCommandLine(node));
     }
 
     private void send(int node, int messages) throws Exception {
         for (int i = 0; i < messages; i++) {
             String message = "m" + sent.size();
-            assertThat(cluster.send(node, message).status()).isEqualTo(201);
+            cluster.store(node, message);
             sent.add(message);
         }
     }
 
-    private void killAll() throws InterruptedException {
-        for (int node : ALL) {
-            cluster.node(node).kill();
-        }
-    }
-
-    private void awaitReady(int node) {
-        await("ready").atMost(NodeProcess.TIMEOUT).until(() -> {
-            try {
-                return cluster.node(node).get("/readyz").status() == 200;
-            } catch (IOException notYet) {
-                return false;
-            }
-        });
-    }
-
     private Path backup(int node) {
-        return processes.directory().resolve("backup-" + ThreeNodeCluster.id(node));
-    }
-
-    private static void copy(Path from, Path to) throws Exception {
-        Process copying = new ProcessBuilder("cp", "-a", from.toString(), to.toString())
-                .inheritIO()
-                .start();
-        assertThat(copying.waitFor()).isZero();
+        return processes.directory().resolve("backup-" + ProcessCluster.id(node));
     }
 
     /** Backs up a node as documented: stop it, copy its directory with {@code cp -a}, and restart it. */
     private void backUp(int node) throws Exception {
-        assertThat(cluster.node(node).terminate()).isZero();
-        copy(cluster.directory(node), backup(node));
-        start(node);
-        cluster.awaitFormed();
-        NodeProcess verify = processes.start("log verify " + backup(node));
-        assertThat(verify.awaitExit()).as("%s", verify).isZero();
+        cluster.stop(node);
+        SystemCommand.run(
+                "cp", "-a", cluster.directory(node).toString(), backup(node).toString());
+        cluster.rejoin(node);
+        processes.run("log verify " + backup(node));
     }
 
     /**
@@ -97,7 +63,8 @@ class RunbookIT {
      * in it.
      */
     private void restore(int node) throws Exception {
-        copy(backup(node), cluster.directory(node));
+        SystemCommand.run(
+                "cp", "-a", backup(node).toString(), cluster.directory(node).toString());
         Files.createFile(cluster.directory(node).resolve("restored"));
     }
 
@@ -121,16 +88,16 @@ class RunbookIT {
         send(0, 10);
         cluster.node(0).kill();
         damage(0);
-        start(0);
+        cluster.start(0);
         assertThat(cluster.node(0).awaitExit()).isEqualTo(1);
         assertThat(String.join("\n", cluster.node(0).err()))
                 .contains("start the other members, and then this one again")
                 .contains("an older copy would lose")
                 .doesNotContain("from a backup");
 
-        start(2);
-        awaitReady(2);
-        start(0);
+        cluster.start(2);
+        cluster.node(2).awaitReady();
+        cluster.start(0);
 
         assertThat(cluster.awaitFormed().drain(0)).isEqualTo(sent);
     }
@@ -141,17 +108,16 @@ class RunbookIT {
         backUp(0);
         backUp(1);
         send(2, 10);
-        killAll();
-        for (int lost : List.of(0, 1)) {
-            Processes.delete(cluster.directory(lost));
-        }
+        cluster.killAll();
+        cluster.wipe(0);
+        cluster.wipe(1);
 
         restore(1);
-        start(1);
-        start(2);
-        awaitReady(1);
-        awaitReady(2);
-        start(0);
+        cluster.start(1);
+        cluster.start(2);
+        cluster.node(1).awaitReady();
+        cluster.node(2).awaitReady();
+        cluster.start(0);
 
         assertThat(cluster.awaitFormed().drain(0)).isEqualTo(sent);
     }
@@ -165,21 +131,20 @@ class RunbookIT {
         Set<String> done = new HashSet<>();
         consume(2, done);
         assertThat(done).hasSize(13);
-        killAll();
+        cluster.killAll();
         for (int lost : ALL) {
             Processes.delete(cluster.directory(lost));
         }
 
         restore(0);
         restore(1);
-        start(0);
-        start(1);
-        awaitReady(0);
-        awaitReady(1);
+        cluster.start(0);
+        cluster.start(1);
+        cluster.node(0).awaitReady();
+        cluster.node(1).awaitReady();
         sent.clear();
         send(0, 5);
-        start(2);
-        cluster.awaitFormed();
+        cluster.rejoin(2);
         send(2, 5);
 
         assertThat(consume(1, done))
@@ -212,28 +177,27 @@ class RunbookIT {
         backUp(0);
         backUp(1);
         send(2, 10);
-        killAll();
+        cluster.killAll();
         for (int lost : List.of(0, 1)) {
             Processes.delete(cluster.directory(lost));
             restore(lost);
-            start(lost);
+            cluster.start(lost);
         }
-        awaitReady(0);
-        start(2);
+        cluster.node(0).awaitReady();
+        cluster.start(2);
         assertThat(cluster.node(2).awaitExit()).isEqualTo(1);
         assertThat(String.join("\n", cluster.node(2).err()))
                 .contains("restore again from this directory")
                 .contains("Restore after a disaster");
 
-        killAll();
-        for (int lost : List.of(0, 1)) {
-            Processes.delete(cluster.directory(lost));
-        }
+        cluster.killAll();
+        cluster.wipe(0);
+        cluster.wipe(1);
         restore(0);
-        start(0);
-        start(2);
-        awaitReady(2);
-        start(1);
+        cluster.start(0);
+        cluster.start(2);
+        cluster.node(2).awaitReady();
+        cluster.start(1);
 
         assertThat(cluster.awaitFormed().drain(1)).isEqualTo(sent);
     }
@@ -244,23 +208,21 @@ class RunbookIT {
      */
     @Test
     void recoversFromAccidentalSecondCluster() throws Exception {
-        killAll();
+        cluster.killAll();
         Processes.delete(cluster.directory(0));
-        cluster.start(0, "-leader " + cluster.baseCommandLine(0)).awaitLine("node01 is leader of cluster .*");
-        awaitReady(0);
-        assertThat(cluster.send(0, "sent to the second").status()).isEqualTo(201);
-        start(1);
-        start(2);
-        awaitReady(1);
-        await("the warning is logged")
-                .atMost(NodeProcess.TIMEOUT)
-                .until(() -> String.join("\n", cluster.node(0).err()).contains("see \"A second cluster\""));
+        cluster.start(0, "-leader " + cluster.baseCommandLine(0)).awaitLeadership();
+        cluster.node(0).awaitReady();
+        cluster.store(0, "sent to the second");
+        cluster.start(1);
+        cluster.start(2);
+        cluster.node(1).awaitReady();
+        cluster.node(0).awaitError("see \"A second cluster\"");
 
         for (String held : cluster.drain(0)) {
-            assertThat(cluster.send(1, held).status()).isEqualTo(201);
+            cluster.store(1, held);
             sent.add(held);
         }
-        assertThat(cluster.node(0).terminate()).isZero();
+        cluster.stop(0);
         Processes.delete(cluster.directory(0));
         cluster.start(0, cluster.baseCommandLine(0) + " -paddr=" + cluster.httpAddress(1));
 

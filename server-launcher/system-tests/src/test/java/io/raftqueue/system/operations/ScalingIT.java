@@ -1,5 +1,6 @@
 package io.raftqueue.system.operations;
 
+import static io.raftqueue.system.harness.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -13,6 +14,7 @@ import io.raftqueue.server.KubernetesFile;
 import io.raftqueue.simulation.TestAuthority;
 import io.raftqueue.system.harness.Launch;
 import io.raftqueue.system.harness.NodeProcess;
+import io.raftqueue.system.harness.ProcessFixture;
 import io.raftqueue.system.harness.Processes;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -31,7 +33,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Runs servers in the layouts of the page on scaling, with TLS. Each instance has a loopback address of its own, and a
@@ -39,9 +40,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 @Tag("campaign")
 @EnabledOnOs(OS.LINUX) // other systems have only one loopback address
-class ScalingIT {
-    @RegisterExtension
-    final Processes processes = new Processes();
+class ScalingIT extends ProcessFixture {
 
     private final Map<Integer, NodeProcess> instances = new HashMap<>();
     private Page page;
@@ -78,7 +77,7 @@ class ScalingIT {
         httpPort = processes.freePort();
         raftPort = processes.freePort();
         publish(Stream.of());
-        token = run("token ops admin").out().get(0);
+        token = run("token ops admin").get(0);
         Files.writeString(processes.directory().resolve("ops.token"), token);
     }
 
@@ -110,8 +109,7 @@ class ScalingIT {
         awaitMembers(0, "raftqueue-0 votes", "raftqueue-1 votes", "raftqueue-2 votes");
 
         instances.get(0).awaitLine(".* raftqueue-3 was removed, because .*");
-        assertThat(run("status --ca=tls/ca.crt --token-file=ops.token raftqueue-0.raftqueue-nodes:" + httpPort)
-                        .out())
+        assertThat(run("status --ca=tls/ca.crt --token-file=ops.token raftqueue-0.raftqueue-nodes:" + httpPort))
                 .contains("voters raftqueue-0, raftqueue-1, raftqueue-2 (target 3): tolerates 1 failure")
                 .anyMatch(line -> line.contains("raftqueue-3 was removed, because"));
 
@@ -154,10 +152,8 @@ class ScalingIT {
                 .strip();
     }
 
-    private NodeProcess run(String commandLine) throws InterruptedException {
-        NodeProcess command = processes.start(commandLine, Map.of(), dnsFlags());
-        assertThat(command.awaitExit()).as("%s", command).isZero();
-        return command;
+    private List<String> run(String commandLine) throws InterruptedException {
+        return processes.start(commandLine, Map.of(), dnsFlags()).succeeds();
     }
 
     private static String ip(int instance) {
@@ -245,8 +241,7 @@ class ScalingIT {
     }
 
     private void awaitReady(int instance) {
-        await("instance " + instance)
-                .atMost(NodeProcess.TIMEOUT)
+        eventually("instance " + instance)
                 .pollInterval(Duration.ofMillis(250))
                 .until(() -> request(instance, "/readyz").startsWith("200 "));
     }

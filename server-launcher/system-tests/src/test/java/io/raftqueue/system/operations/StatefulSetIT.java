@@ -1,13 +1,14 @@
 package io.raftqueue.system.operations;
 
+import static io.raftqueue.system.harness.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.raftqueue.server.DistFiles;
 import io.raftqueue.server.KubernetesFile;
 import io.raftqueue.simulation.TestAuthority;
 import io.raftqueue.system.harness.NodeProcess;
+import io.raftqueue.system.harness.ProcessFixture;
 import io.raftqueue.system.harness.Processes;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -22,16 +23,13 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Runs the pods of {@code dist/statefulset.yaml} as local processes, with the variables, files and probes that
  * Kubernetes would give them. Only host names, ports and directories differ.
  */
 @Tag("campaign")
-class StatefulSetIT {
-    @RegisterExtension
-    final Processes processes = new Processes();
+class StatefulSetIT extends ProcessFixture {
 
     private final Map<String, Integer> ports = new HashMap<>();
     private final Map<String, NodeProcess> pods = new HashMap<>();
@@ -50,16 +48,12 @@ class StatefulSetIT {
                 ports.put(pod + " " + port.path("name").asText(), processes.freePort());
             }
         }
-        NodeProcess tokenCommand = processes.start("token ops admin");
-        assertThat(tokenCommand.awaitExit()).isZero();
-        token = tokenCommand.out().get(0);
+        token = processes.run("token ops admin").get(0);
         for (String pod : names()) {
             start(pod);
         }
         for (String pod : names()) {
-            await(pod)
-                    .atMost(NodeProcess.TIMEOUT)
-                    .until(() -> probe(pod, "startupProbe") && probe(pod, "livenessProbe"));
+            eventually(pod).until(() -> probe(pod, "startupProbe") && probe(pod, "livenessProbe"));
         }
         for (String pod : names()) {
             awaitReady(pod);
@@ -158,7 +152,7 @@ class StatefulSetIT {
     }
 
     private void awaitReady(String pod) {
-        await(pod).atMost(NodeProcess.TIMEOUT).until(() -> probe(pod, "readinessProbe"));
+        eventually(pod).until(() -> probe(pod, "readinessProbe"));
     }
 
     private String curl(String pod, String port, String scheme, String path, String... extraArguments)

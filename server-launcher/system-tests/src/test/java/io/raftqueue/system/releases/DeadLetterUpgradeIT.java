@@ -1,14 +1,15 @@
 package io.raftqueue.system.releases;
 
+import static io.raftqueue.system.harness.NodeProcess.assertStatus;
+import static io.raftqueue.system.harness.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.server.client.CommandRun;
 import io.raftqueue.system.harness.Launch;
 import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.Processes;
+import io.raftqueue.system.harness.ProcessCluster;
+import io.raftqueue.system.harness.ProcessFixture;
 import io.raftqueue.system.harness.ReleasedJars;
-import io.raftqueue.system.harness.ThreeNodeCluster;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -23,30 +24,24 @@ import org.assertj.core.api.junit.jupiter.SoftAssertionsExtension;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Follows a queue and its dead-letter queue through an upgrade from 0.3.0. The stages share a cluster to save time. */
 @Tag("slow")
 @ExtendWith(SoftAssertionsExtension.class)
-class DeadLetterUpgradeIT {
+class DeadLetterUpgradeIT extends ProcessFixture {
     private static final String RELEASE = "740f17c7";
     private static final int OLD = 0;
     private static final int NEW = 1;
 
-    @RegisterExtension
-    final Processes processes = new Processes();
-
     @InjectSoftAssertions
     private SoftAssertions softly;
 
-    private ThreeNodeCluster cluster;
+    private final ProcessCluster cluster = new ProcessCluster(processes, 2, Launch.plain());
 
     @Test
     void deadLettersAreManagedBeforeDuringAndAfterTheUpgrade() throws Exception {
-        cluster = new ThreeNodeCluster(processes, 2, Launch.plain());
-        cluster.start(OLD, ReleasedJars.of(RELEASE));
-        cluster.start(NEW);
-        cluster.awaitFormed();
+
+        cluster.startAllWith(ReleasedJars.of(RELEASE), OLD);
         // Id 2 names one dead letter in each queue: "b" stays, because "a" has filled the dead-letter queue.
         succeeds(OLD, "set dead maxMessages=2");
         succeeds(OLD, "send dead unrelated");
@@ -61,9 +56,9 @@ class DeadLetterUpgradeIT {
         mixedClusterRequeuesOnlyInPlace();
         oldNodeImportsADeadLetterWithFullHeaders();
 
-        assertThat(cluster.node(OLD).terminate()).isZero();
+        cluster.stop(OLD);
         cluster.start(OLD);
-        await().atMost(NodeProcess.TIMEOUT)
+        eventually()
                 .until(() ->
                         cluster.node(NEW).get("/queues/orders/redrives").body().contains("\"supported\":true"));
 
@@ -163,14 +158,11 @@ class DeadLetterUpgradeIT {
                 .json()
                 .at("/messages/0/receipt")
                 .asText();
-        assertThat(node.post("/queues/orders/deliveries/" + receipt + "/reject?reason=broken", "")
-                        .status())
-                .isEqualTo(204);
+        assertStatus(204, node.post("/queues/orders/deliveries/" + receipt + "/reject?reason=broken", ""));
     }
 
     private void awaitReady(String queue, int messages) {
-        await().atMost(NodeProcess.TIMEOUT)
-                .until(() -> run(NEW, "peek " + queue).lines().size() == messages);
+        eventually().until(() -> run(NEW, "peek " + queue).lines().size() == messages);
     }
 
     private NodeProcess start(String command, Launch launch, List<String> input) throws Exception {

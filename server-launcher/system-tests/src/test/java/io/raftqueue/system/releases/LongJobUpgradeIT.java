@@ -1,8 +1,8 @@
 package io.raftqueue.system.releases;
 
+import static io.raftqueue.system.harness.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.CancelResult;
 import io.raftqueue.Delivery;
@@ -12,55 +12,42 @@ import io.raftqueue.RaftQueueClient;
 import io.raftqueue.server.client.CommandRun;
 import io.raftqueue.system.harness.Launch;
 import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.Processes;
+import io.raftqueue.system.harness.ProcessCluster;
+import io.raftqueue.system.harness.ProcessFixture;
 import io.raftqueue.system.harness.ReleasedJars;
-import io.raftqueue.system.harness.ThreeNodeCluster;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Long jobs beside a node of an earlier release, and with the client of the last release without them. */
 @Tag("slow")
-class LongJobUpgradeIT {
-    @RegisterExtension
-    final Processes processes = new Processes();
+class LongJobUpgradeIT extends ProcessFixture {
 
-    private ThreeNodeCluster cluster;
+    private final ProcessCluster cluster = new ProcessCluster(processes, 2, Launch.plain());
 
     @Test
     void eachFeatureIsRefusedByNameUntilTheUpgradeAndAReleasedClientIgnoresThem() throws Exception {
         Path released = ReleasedJars.of("c93a9305");
-        cluster = new ThreeNodeCluster(processes, 2, Launch.plain());
-        cluster.start(0);
-        cluster.start(1, ReleasedJars.of("2b8e069f"));
-        cluster.awaitFormed();
+
+        cluster.startAllWith(ReleasedJars.of("2b8e069f"), 1);
         assertPostponingIsRefused();
 
-        assertThat(cluster.node(1).terminate()).isZero();
+        cluster.stop(1);
         cluster.start(1, released);
         cluster.awaitFormed();
         assertProgressAndCancellingAreRefused(0);
         assertProgressAndCancellingAreRefused(1);
 
         assertThat(cluster.node(1).terminate()).as("it could read every entry").isZero();
-        cluster.start(1);
-        cluster.awaitFormed();
+        cluster.rejoin(1);
         assertClientIsUnaffected(released);
     }
 
-    private RaftQueueClient connect(int node) {
-        return RaftQueueClient.builder()
-                .to(cluster.httpAddress(node))
-                .timeout(NodeProcess.TIMEOUT)
-                .open();
-    }
-
     private void assertPostponingIsRefused() throws Exception {
-        try (RaftQueueClient client = connect(0)) {
+        try (RaftQueueClient client = ProcessCluster.connect(cluster.httpAddress(0))) {
             RaftQueue<String> jobs = client.queue("early", String.class);
             jobs.send("job");
             Delivery<String> job = jobs.lease();
@@ -77,7 +64,7 @@ class LongJobUpgradeIT {
     }
 
     private void assertProgressAndCancellingAreRefused(int node) throws Exception {
-        try (RaftQueueClient client = connect(node)) {
+        try (RaftQueueClient client = ProcessCluster.connect(cluster.httpAddress(node))) {
             RaftQueue<String> jobs = client.queue("early", String.class);
             assertThatThrownBy(() -> jobs.cancel(1)).hasMessageContaining("can cancel by id");
             long id = jobs.send("job");
@@ -98,12 +85,12 @@ class LongJobUpgradeIT {
     }
 
     private void assertClientIsUnaffected(Path released) throws Exception {
-        await().atMost(NodeProcess.TIMEOUT)
+        eventually()
                 .until(() -> cluster.node(0)
                                 .post("/queues/early/messages/1/cancel", "")
                                 .status()
                         == 200);
-        try (RaftQueueClient client = connect(0)) {
+        try (RaftQueueClient client = ProcessCluster.connect(cluster.httpAddress(0))) {
             RaftQueue<String> jobs = client.queue("jobs", String.class);
             jobs.changeSettings(Map.of("keepOutcomes", "1h", "lease", "1h"));
             jobs.sendAll(List.of("acked", "nacked"));
@@ -118,14 +105,9 @@ class LongJobUpgradeIT {
             assertThat(List.of(jobs.cancel(1), jobs.cancel(2))).containsOnly(CancelResult.MARKED);
             jobs.send("continue");
 
-            assertThat(consumer.awaitExit()).as(consumer::toString).isZero();
-            assertThat(consumer.out())
+            assertThat(ReleaseFixture.outputOf(consumer, released))
                     .containsExactly(
-                            "library " + released.toRealPath(),
-                            "leased",
-                            "acked LEASED null no disk",
-                            "nacked LEASED null no disk",
-                            "DONE CANCELLED");
+                            "leased", "acked LEASED null no disk", "nacked LEASED null no disk", "DONE CANCELLED");
         }
     }
 
@@ -134,12 +116,7 @@ class LongJobUpgradeIT {
         private Consumer() {}
 
         public static void main(String[] args) throws Exception {
-            var library = RaftQueue.class.getProtectionDomain().getCodeSource().getLocation();
-            System.out.println("library " + Path.of(library.toURI()).toRealPath());
-            try (RaftQueueClient client = RaftQueueClient.builder()
-                    .to(args[0])
-                    .timeout(Duration.ofMinutes(1))
-                    .open()) {
+            try (RaftQueueClient client = ReleasedClient.open(args)) {
                 RaftQueue<String> jobs = client.queue("jobs", String.class);
                 List<Delivery<String>> leased =
                         jobs.lease(2, Duration.ofMinutes(1)).all();

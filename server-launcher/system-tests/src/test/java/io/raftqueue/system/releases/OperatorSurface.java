@@ -6,6 +6,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.server.client.CommandRun;
 import io.raftqueue.simulation.FreePorts;
+import io.raftqueue.system.harness.JmxAgent;
+import io.raftqueue.system.harness.Launch;
 import io.raftqueue.system.harness.NodeProcess;
 import java.io.IOException;
 import java.net.URI;
@@ -37,8 +39,6 @@ import javax.management.openmbean.ArrayType;
 import javax.management.openmbean.CompositeType;
 import javax.management.openmbean.OpenType;
 import javax.management.openmbean.TabularType;
-import javax.management.remote.JMXConnectorFactory;
-import javax.management.remote.JMXServiceURL;
 
 /**
  * Lists everything besides the Java API that programs, scripts and dashboards can rely on, one item per line: MBeans,
@@ -315,7 +315,7 @@ final class OperatorSurface {
 
     /** Subcommands with their options, read from the completion script, which lists them all in one run. */
     private void subcommands() throws Exception {
-        try (var completion = NodeProcess.start(directory, "completion")) {
+        try (var completion = NodeProcess.start(directory, "completion", Launch.plain())) {
             completion.awaitExit();
             String command = "";
             for (String line : completion.out()) {
@@ -340,7 +340,8 @@ final class OperatorSurface {
     }
 
     private NodeProcess runToExit(String commandLine, Map<String, String> environment) throws Exception {
-        try (var process = NodeProcess.start(directory, commandLine, environment)) {
+        try (var process =
+                NodeProcess.start(directory, commandLine, Launch.plain().with(environment))) {
             int code = process.awaitExit();
             String normalized = commandLine.replaceAll("localhost:\\d+", "HOST:PORT");
             lines.add("exit code " + code + " of: queue " + normalized
@@ -350,21 +351,16 @@ final class OperatorSurface {
     }
 
     private void node() throws Exception {
-        int jmx = FreePorts.one();
+        JmxAgent jmx = JmxAgent.onFreePort();
         Map<String, String> environment = Map.of(
                 variable("-id"), "node01",
                 variable("-leader"), "true",
                 variable("-dir"), "data",
                 variable("-raddr"), "localhost:" + FreePorts.one(),
                 variable("-haddr"), http);
-        List<String> jvm = List.of(
-                "-Dcom.sun.management.jmxremote.port=" + jmx,
-                "-Dcom.sun.management.jmxremote.rmi.port=" + jmx,
-                "-Dcom.sun.management.jmxremote.host=localhost",
-                "-Djava.rmi.server.hostname=localhost",
-                "-Dcom.sun.management.jmxremote.authenticate=false",
-                "-Dcom.sun.management.jmxremote.ssl=false");
-        try (var node = NodeProcess.start(directory, "", environment, jvm)) {
+
+        try (var node = NodeProcess.start(
+                directory, "", Launch.plain().with(environment).withJvmFlags(jmx.jvmFlags()))) {
             node.awaitLine("node01 is leader of .*");
             environment.keySet().forEach(name -> lines.add("environment variable " + name));
             send("POST", "/queues/mails/messages", "seen by JMX");
@@ -501,10 +497,9 @@ final class OperatorSurface {
         });
     }
 
-    @SuppressWarnings("BanJNDI") // the test controls the address
-    private void beans(int port) throws IOException, JMException {
-        var url = new JMXServiceURL("service:jmx:rmi:///jndi/rmi://localhost:" + port + "/jmxrmi");
-        try (var connector = JMXConnectorFactory.connect(url)) {
+    private void beans(JmxAgent jmx) throws IOException, JMException {
+
+        try (var connector = jmx.connect()) {
             MBeanServerConnection jvm = connector.getMBeanServerConnection();
             for (String name : List.of("type=Node,node=node01", "type=Queue,node=node01,name=mails")) {
                 var bean = new ObjectName("io.raftqueue:" + name);

@@ -2,74 +2,48 @@ package io.raftqueue.system.releases;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.Delivery;
 import io.raftqueue.MessageOutcome.State;
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
-import io.raftqueue.system.harness.Launch;
 import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.Processes;
 import io.raftqueue.system.harness.ReleasedJars;
-import io.raftqueue.system.harness.ThreeNodeCluster;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Outcomes during and after a rolling upgrade from the last release without them, and with the client of that release. */
 @Tag("slow")
-class OutcomeUpgradeIT {
+class OutcomeUpgradeIT extends ReleaseFixture {
     private static final Map<String, String> KEEP = Map.of("keepOutcomes", "1h");
 
-    @RegisterExtension
-    final Processes processes = new Processes();
-
     private final Path released = ReleasedJars.of("2b8e069f");
-    private ThreeNodeCluster cluster;
 
     @Test
     void settingIsRefusedByNameUntilAllNodesHaveOutcomes() throws Exception {
-        cluster = new ThreeNodeCluster(processes);
-        cluster.start(0);
-        cluster.start(1);
-        cluster.start(2, released);
-        cluster.awaitFormed();
+        cluster.startAllWith(released, 2);
         assertRefused(0);
         long early = assertRefused(2);
 
         assertThat(cluster.node(2).terminate()).as("it could read every entry").isZero();
-        cluster.start(2);
-        cluster.awaitFormed();
+        cluster.rejoin(2);
         try (RaftQueueClient client = connect(0)) {
             RaftQueue<String> jobs = client.queue("jobs", String.class);
-            await().atMost(NodeProcess.TIMEOUT)
-                    .ignoreException(NoLeaderException.class)
-                    .untilAsserted(() -> jobs.changeSettings(KEEP));
+            onceSupported(() -> jobs.changeSettings(KEEP));
             assertThat(jobs.outcome(early).state()).isEqualTo(State.UNKNOWN);
 
             List<Long> ids = jobs.sendAll(List.of("acked", "rejected", "taken", "left"));
-            NodeProcess consumer =
-                    processes.start(cluster.httpAddress(1), Launch.plain().running(Consumer.class, released));
-            assertThat(consumer.awaitExit()).as(consumer::toString).isZero();
-            assertThat(consumer.out()).containsExactly("library " + released.toRealPath(), "2 wait");
+            NodeProcess consumer = startProgram(Consumer.class, released, 1);
+            assertThat(outputOf(consumer, released)).containsExactly("2 wait");
             assertThat(ids)
                     .map(id -> jobs.outcome(id).state())
                     .containsExactly(State.DONE, State.DEAD, State.TAKEN, State.READY);
             assertThat(jobs.settings()).containsAllEntriesOf(KEEP).containsEntry("maxMessages", "9");
         }
-    }
-
-    private RaftQueueClient connect(int node) {
-        return RaftQueueClient.builder()
-                .to(cluster.httpAddress(node))
-                .timeout(NodeProcess.TIMEOUT.multipliedBy(10))
-                .open();
     }
 
     /** The first call is queued before the client knows the cluster. Returns the id of a job that was done meanwhile. */
@@ -95,12 +69,7 @@ class OutcomeUpgradeIT {
         private Consumer() {}
 
         public static void main(String[] args) throws Exception {
-            var library = RaftQueue.class.getProtectionDomain().getCodeSource().getLocation();
-            System.out.println("library " + Path.of(library.toURI()).toRealPath());
-            try (RaftQueueClient client = RaftQueueClient.builder()
-                    .to("http://" + args[0])
-                    .timeout(Duration.ofMinutes(1))
-                    .open()) {
+            try (RaftQueueClient client = ReleasedClient.open(args)) {
                 RaftQueue<String> jobs = client.queue("jobs", String.class);
                 jobs.configure(settings -> settings.maxMessages(9));
                 jobs.lease().ack();

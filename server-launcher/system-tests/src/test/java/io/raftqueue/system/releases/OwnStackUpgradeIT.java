@@ -4,14 +4,11 @@ import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.released.ReleasesSince;
-import io.raftqueue.system.harness.Processes;
-import io.raftqueue.system.harness.ThreeNodeCluster;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 
 /**
@@ -19,14 +16,11 @@ import org.junit.jupiter.params.ParameterizedTest;
  * checked, because that transport logs an error when a connection closes during a read.
  */
 @Tag("slow")
-class OwnStackUpgradeIT {
-    @RegisterExtension
-    final Processes processes = new Processes();
+class OwnStackUpgradeIT extends ReleaseFixture {
 
     @ParameterizedTest
     @ReleasesSince(value = "2b8e069f", live = true)
     void aClusterOnAnOwnJGroupsStackUpgrades(String release) throws Exception {
-        var cluster = new ThreeNodeCluster(processes);
         String hosts = IntStream.range(0, 3)
                 .mapToObj(node -> cluster.raftAddress(node).replace(':', '[') + "]")
                 .collect(joining(","));
@@ -35,10 +29,8 @@ class OwnStackUpgradeIT {
                 .replace(
                         "join_timeout=\"100\" max_join_attempts=\"1\"", "join_timeout=\"500\" max_join_attempts=\"3\"");
         Path stack = Files.writeString(processes.directory().resolve("own.xml"), xml);
-        for (int node = 0; node < 3; node++) {
-            cluster.environment(node, Map.of("RAFTQUEUE_JGROUPS_STACK", stack.toString()));
-        }
-        RollingUpgradeIT.upgrade(processes, cluster, release, true);
+        cluster.environment(Map.of("RAFTQUEUE_JGROUPS_STACK", stack.toString()));
+        upgradeUnderLoad(release, true);
         assertThat(cluster.node(0).stat("engine")).isEqualTo("jgroups-raft");
     }
 }

@@ -24,9 +24,7 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.released.ReleasesSince;
 import io.raftqueue.system.harness.Launch;
 import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.Processes;
 import io.raftqueue.system.harness.ReleasedJars;
-import io.raftqueue.system.harness.ThreeNodeCluster;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -35,22 +33,18 @@ import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 
 /** The Java client and the commands of each release with a client work against a cluster of this build, through a follower. */
 @Tag("compatibility")
-class ReleasedClientsIT {
-    @RegisterExtension
-    final Processes processes = new Processes();
+class ReleasedClientsIT extends ReleaseFixture {
 
     private Path jar;
-    private ThreeNodeCluster cluster;
     private int follower;
 
     private void start(String release) {
         jar = ReleasedJars.of(release);
-        cluster = new ThreeNodeCluster(processes).startAll();
+        cluster.startAll();
         follower = (cluster.leader() + 1) % 3;
     }
 
@@ -58,13 +52,8 @@ class ReleasedClientsIT {
     @ReleasesSince(value = "2d4fa509", live = true)
     void itsJavaClientSendsLeasesAndRunsAWorker(String release) throws Exception {
         start(release);
-        NodeProcess client =
-                processes.start(cluster.httpAddress(follower), Launch.plain().running(ClientProgram.class, jar));
-
-        assertThat(client.awaitExit()).as(client::toString).isZero();
-        assertThat(client.out())
+        assertThat(outputOf(startProgram(ClientProgram.class, jar, follower), jar))
                 .containsExactly(
-                        "library " + jar,
                         "sent 1, again 1",
                         "key reused",
                         "sent [2, 3, 4]",
@@ -86,10 +75,12 @@ class ReleasedClientsIT {
         assertThat(printed("consumers repairs")).contains("\"leased\":1");
         assertThat(printed("errors repairs")).contains("no customer #", "\"count\":2");
         assertThat(printed("search repairs second")).contains("\"id\":\"2\"");
-        NodeProcess edit = processes.start(
-                "edit repairs 2",
-                launch().withInput(Files.writeString(processes.directory().resolve("body"), "fixed")));
-        assertThat(edit.awaitExit()).as(edit::toString).isZero();
+        processes
+                .start(
+                        "edit repairs 2",
+                        launch().withInput(
+                                        Files.writeString(processes.directory().resolve("body"), "fixed")))
+                .succeeds();
         succeeds("remove repairs 3 --yes");
         succeeds("release repairs 1");
         succeeds("send repairs urgent --priority=9");
@@ -182,18 +173,12 @@ class ReleasedClientsIT {
         assertThat(run("receive orders").awaitExit()).as("an empty queue").isEqualTo(3);
     }
 
-    private void assertPrints(Class<?> program, List<String> expected) throws InterruptedException {
-        NodeProcess client =
-                processes.start(cluster.httpAddress(follower), Launch.plain().running(program, jar));
-        assertThat(client.awaitExit()).as(client::toString).isZero();
-        assertThat(client.out()).startsWith("library " + jar);
-        assertThat(client.out().stream().skip(1)).containsExactlyElementsOf(expected);
+    private void assertPrints(Class<?> program, List<String> expected) throws Exception {
+        assertThat(outputOf(startProgram(program, jar, follower), jar)).containsExactlyElementsOf(expected);
     }
 
     private List<String> succeeds(String command) throws InterruptedException {
-        NodeProcess process = run(command);
-        assertThat(process.awaitExit()).as(process::toString).isZero();
-        return process.out();
+        return run(command).succeeds();
     }
 
     private String printed(String command) throws InterruptedException {
@@ -215,12 +200,7 @@ class ReleasedClientsIT {
         private Level11Program() {}
 
         public static void main(String[] args) throws Exception {
-            var library = RaftQueue.class.getProtectionDomain().getCodeSource().getLocation();
-            System.out.println("library " + Path.of(library.toURI()));
-            try (RaftQueueClient client = RaftQueueClient.builder()
-                    .to("http://" + args[0])
-                    .timeout(Duration.ofMinutes(1))
-                    .open()) {
+            try (RaftQueueClient client = ReleasedClient.open(args)) {
                 RaftQueue<String> videos = client.queue("videos", PayloadCodec.string());
                 videos.changeSettings(Map.of("keepOutcomes", "1h", "lease", "1h"));
                 long id = videos.send("encode");
@@ -245,12 +225,7 @@ class ReleasedClientsIT {
         private Level10Program() {}
 
         public static void main(String[] args) throws Exception {
-            var library = RaftQueue.class.getProtectionDomain().getCodeSource().getLocation();
-            System.out.println("library " + Path.of(library.toURI()));
-            try (RaftQueueClient client = RaftQueueClient.builder()
-                    .to("http://" + args[0])
-                    .timeout(Duration.ofMinutes(1))
-                    .open()) {
+            try (RaftQueueClient client = ReleasedClient.open(args)) {
                 RaftQueue<String> exports = client.queue("exports", PayloadCodec.string());
                 exports.changeSettings(Map.of("keepOutcomes", "1h", "lease", "1h"));
                 long id = exports.send("export");
@@ -290,12 +265,7 @@ class ReleasedClientsIT {
         private Level9Program() {}
 
         public static void main(String[] args) throws Exception {
-            var library = RaftQueue.class.getProtectionDomain().getCodeSource().getLocation();
-            System.out.println("library " + Path.of(library.toURI()));
-            try (RaftQueueClient client = RaftQueueClient.builder()
-                    .to("http://" + args[0])
-                    .timeout(Duration.ofMinutes(1))
-                    .open()) {
+            try (RaftQueueClient client = ReleasedClient.open(args)) {
                 useTenants(client.queue("shared", PayloadCodec.string()));
                 useTopic(client.queue("news", PayloadCodec.string()), client.queue("billing", PayloadCodec.string()));
                 useOutcomes(client.queue("reports", PayloadCodec.string()));
@@ -357,12 +327,7 @@ class ReleasedClientsIT {
         private Level8Program() {}
 
         public static void main(String[] args) throws Exception {
-            var library = RaftQueue.class.getProtectionDomain().getCodeSource().getLocation();
-            System.out.println("library " + Path.of(library.toURI()));
-            try (RaftQueueClient client = RaftQueueClient.builder()
-                    .to("http://" + args[0])
-                    .timeout(Duration.ofMinutes(1))
-                    .open()) {
+            try (RaftQueueClient client = ReleasedClient.open(args)) {
                 RaftQueue<String> steps = client.queue("steps", PayloadCodec.string());
                 steps.changeSettings(Map.of("pipelinedReceives", "true", "timeToLive", "1h", "lease", "1h"));
                 List<Long> ids = steps.sendAll(
@@ -405,12 +370,7 @@ class ReleasedClientsIT {
         private Level7Program() {}
 
         public static void main(String[] args) throws Exception {
-            var library = RaftQueue.class.getProtectionDomain().getCodeSource().getLocation();
-            System.out.println("library " + Path.of(library.toURI()));
-            try (RaftQueueClient client = RaftQueueClient.builder()
-                    .to("http://" + args[0])
-                    .timeout(Duration.ofMinutes(1))
-                    .open()) {
+            try (RaftQueueClient client = ReleasedClient.open(args)) {
                 RaftQueue<String> jobs = client.queue("jobs", PayloadCodec.string());
                 client.queue("jobs-dead", PayloadCodec.string()).configure(settings -> settings.maxMessages(100));
                 jobs.configure(settings -> settings.rateLimit(RateLimit.perSecond(1_000))
@@ -479,8 +439,7 @@ class ReleasedClientsIT {
         private ClientProgram() {}
 
         public static void main(String[] args) throws Exception {
-            var library = RaftQueue.class.getProtectionDomain().getCodeSource().getLocation();
-            System.out.println("library " + Path.of(library.toURI()));
+            ReleasedClient.printLibrary();
             try (RaftQueueClient client =
                     RaftQueueClient.builder().to("http://" + args[0]).open()) {
                 RaftQueue<String> orders = client.queue("orders", String.class);

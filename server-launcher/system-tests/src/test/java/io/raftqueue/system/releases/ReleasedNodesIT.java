@@ -1,10 +1,10 @@
 package io.raftqueue.system.releases;
 
+import static io.raftqueue.system.harness.NodeProcess.assertStatus;
+import static io.raftqueue.system.harness.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
@@ -13,11 +13,10 @@ import io.raftqueue.internal.base.text.ReservedHeaders;
 import io.raftqueue.released.Releases;
 import io.raftqueue.released.ReleasesSince;
 import io.raftqueue.server.client.CommandRun;
+import io.raftqueue.system.harness.ClusterStats;
 import io.raftqueue.system.harness.Launch;
 import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.Processes;
 import io.raftqueue.system.harness.ReleasedJars;
-import io.raftqueue.system.harness.ThreeNodeCluster;
 import io.raftqueue.system.releases.ReleasedClientsIT.Level10Program;
 import io.raftqueue.system.releases.ReleasedClientsIT.Level11Program;
 import io.raftqueue.system.releases.ReleasedClientsIT.Level7Program;
@@ -26,16 +25,13 @@ import io.raftqueue.system.releases.ReleasedClientsIT.Level9Program;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 
 /**
@@ -43,19 +39,18 @@ import org.junit.jupiter.params.ParameterizedTest;
  * are tagged "slow", because the gate builds only the oldest and the newest jar.
  */
 @Tag("compatibility")
-class ReleasedNodesIT {
-    @RegisterExtension
-    final Processes processes = new Processes();
+class ReleasedNodesIT extends ReleaseFixture {
 
     private String http = "";
 
     private NodeProcess start(String release) {
-        http = "localhost:" + processes.freePort();
-        return processes
-                .start(
-                        "-leader -id=node01 -raddr=localhost:%d -haddr=%s".formatted(processes.freePort(), http),
-                        Launch.plain().running(ReleasedJars.of(release)))
-                .awaitLine("node01 is leader of .*");
+        NodeProcess node = processes.startSingleNode(Launch.plain().running(ReleasedJars.of(release)));
+        http = node.http().toString();
+        return node;
+    }
+
+    private RaftQueueClient client() {
+        return RaftQueueClient.builder().to("http://" + http).open();
     }
 
     private CommandRun run(String... arguments) {
@@ -85,9 +80,9 @@ class ReleasedNodesIT {
         Path lines = Files.write(
                 processes.directory().resolve("lines"),
                 IntStream.rangeClosed(2, 41).mapToObj(Integer::toString).toList());
-        NodeProcess importing = processes.start(
-                "import --to=orders --server=" + http, Launch.plain().withInput(lines));
-        assertThat(importing.awaitExit()).as(importing::toString).isZero();
+        processes
+                .start("import --to=orders --server=" + http, Launch.plain().withInput(lines))
+                .succeeds();
 
         assertThat(succeeds("move", "orders", "parcels", "--max=3")).containsExactly("{\"moved\":3}");
         succeeds("work", "parcels", "--until-empty", "--parallel=2", "--", "sh", "-c", "exit 100");
@@ -108,8 +103,7 @@ class ReleasedNodesIT {
     @Tag("slow")
     void clientDoesNotSendRepairsToAReleaseWithoutThem() throws Exception {
         start("2d4fa509");
-        try (RaftQueueClient client =
-                RaftQueueClient.builder().to("http://" + http).open()) {
+        try (RaftQueueClient client = client()) {
             RaftQueue<String> orders = client.queue("orders", String.class);
             long id = orders.send("a");
             orders.lease().reject("broken");
@@ -131,8 +125,7 @@ class ReleasedNodesIT {
     @Tag("slow")
     void priorityInTheFirstCallIsRefusedWithoutBlockingOthers() throws Exception {
         start("2d4fa509");
-        try (RaftQueueClient client =
-                RaftQueueClient.builder().to("http://" + http).open()) {
+        try (RaftQueueClient client = client()) {
             RaftQueue<String> orders = client.queue("orders", String.class);
             var urgent = orders.withTimeout(Duration.ofHours(1))
                     .sendAsync("a", SendOptions.none().priority(9));
@@ -146,13 +139,10 @@ class ReleasedNodesIT {
 
     @Test
     void repairMayBeTheFirstCallOfAClient() throws Exception {
-        http = "localhost:" + processes.freePort();
-        processes
-                .start("-leader -id=node01 -raddr=localhost:%d -haddr=%s".formatted(processes.freePort(), http))
-                .awaitLine("node01 is leader of .*")
-                .post("/queues/orders/messages?delay=1h", "1");
-        try (RaftQueueClient client =
-                RaftQueueClient.builder().to("http://" + http).open()) {
+        NodeProcess node = processes.startSingleNode();
+        http = node.http().toString();
+        node.post("/queues/orders/messages?delay=1h", "1");
+        try (RaftQueueClient client = client()) {
             assertThat(client.queue("orders", String.class).release(1)).isTrue();
         }
     }
@@ -161,40 +151,33 @@ class ReleasedNodesIT {
     @Test
     @Tag("slow")
     void level7StartsWhenTheLastNodeIsUpgraded() throws Exception {
-        var cluster = new ThreeNodeCluster(processes);
-        NodeProcess current = cluster.start(0);
-        cluster.start(1);
-        cluster.start(2, ReleasedJars.of("2d4fa509"));
-        cluster.awaitFormed();
+        cluster.startAllWith(ReleasedJars.of("2d4fa509"), 2);
+        NodeProcess current = cluster.node(0);
         current.post("/queues/orders/messages:batch", "[1,2]");
         String receipt = current.post("/queues/orders/lease?consumer=early", "")
                 .json()
                 .at("/messages/0/receipt")
                 .asText();
-        assertThat(current.post("/queues/orders/deliveries/" + receipt + "/reject", "")
-                        .status())
-                .isEqualTo(204);
-        assertThat(current.post("/queues/orders/lease?consumer=early&lease=1h", "")
-                        .status())
-                .isEqualTo(200);
+        assertStatus(204, current.post("/queues/orders/deliveries/" + receipt + "/reject", ""));
+        assertStatus(200, current.post("/queues/orders/lease?consumer=early&lease=1h", ""));
 
         assertThat(current.post("/queues/orders/messages/2/release", "").body())
                 .contains("\"status\":503", "upgrade the others");
         assertThat(current.get("/queues/orders/consumers").body()).doesNotContain("early");
-        awaitEqualHashes(cluster);
+        awaitEqualHashes();
 
-        assertThat(cluster.node(2).terminate()).isZero();
+        cluster.stop(2);
         NodeProcess upgraded = cluster.start(2);
         cluster.awaitFormed();
-        await().atMost(NodeProcess.TIMEOUT)
+        eventually()
                 .until(() ->
                         current.post("/queues/orders/messages/2/release", "").status() == 204);
-        assertThat(current.post("/queues/orders/dead/1/requeue", "3").status()).isEqualTo(200);
+        assertStatus(200, current.post("/queues/orders/dead/1/requeue", "3"));
         assertThat(current.post("/queues/orders/lease?consumer=late&lease=1h", "")
                         .body())
                 .contains("\"payload\":3");
         assertThat(upgraded.get("/queues/orders/consumers").body()).contains("\"name\":\"late\",\"member\":\"node01\"");
-        awaitEqualHashes(cluster);
+        awaitEqualHashes();
     }
 
     /**
@@ -204,10 +187,9 @@ class ReleasedNodesIT {
     @Test
     @Tag("slow")
     void nodeOfTheFourthReleaseAgreesOnLevel7() throws Exception {
-        var cluster = new ThreeNodeCluster(processes);
         cluster.start(0);
         cluster.start(1);
-        awaitVoters(cluster.node(0), 2);
+        cluster.node(0).awaitVoters(2);
         cluster.start(2, ReleasedJars.of("740f17c7"));
         cluster.awaitFormed();
 
@@ -215,17 +197,16 @@ class ReleasedNodesIT {
         // Only level 8 ignores this header when it compares a retry. An import can bring it into an older cluster.
         http = cluster.httpAddress(0);
         succeeds("send", "traced", "1", "--key=A-1", "--header=" + ReservedHeaders.REQUEST_TRACE + "=Root=1");
-        awaitEqualHashes(cluster);
+        awaitEqualHashes();
     }
 
     /** The old node joins a cluster with data, serves this build's client, and applies the same commands of its level. */
     @ParameterizedTest
     @ReleasesSince(value = "2b8e069f", live = true)
     void releasedNodeJoinsAndAgreesOnItsLevel(String release) throws Exception {
-        var cluster = new ThreeNodeCluster(processes);
         cluster.start(0);
         cluster.start(1, ReleasedJars.of(release)); // without an old member, the first send writes the newest level
-        awaitVoters(cluster.node(0), 2);
+        cluster.node(0).awaitVoters(2);
         assertThat(cluster.send(0, "in the snapshot").status()).isLessThan(300);
         assertThat(cluster.node(0).post("/snapshot", "").status()).isLessThan(300);
         assertThat(cluster.send(0, "in the log").status()).isLessThan(300);
@@ -245,7 +226,7 @@ class ReleasedNodesIT {
         if (Releases.since("dbcc26be").contains(release)) {
             assertPrints(Level11Program.class, cluster.httpAddress(2), Level11Program.EXPECTED);
         }
-        awaitEqualHashes(cluster);
+        awaitEqualHashes();
     }
 
     /** An operator upgrades a node, which has lost its disk, before the others. Its command line stays the same. */
@@ -267,10 +248,8 @@ class ReleasedNodesIT {
         start(release);
         BlockingQueue<String> handled = new LinkedBlockingQueue<>();
         List<String> queues = IntStream.range(0, 12).mapToObj(i -> "q" + i).toList();
-        try (RaftQueueClient service =
-                        RaftQueueClient.builder().to("http://" + http).open();
-                RaftQueueClient producer =
-                        RaftQueueClient.builder().to("http://" + http).open()) {
+        try (RaftQueueClient service = client();
+                RaftQueueClient producer = client()) {
             for (String queue : queues) {
                 service.queue(queue, String.class).subscribe(1, delivery -> handled.add(delivery.payload()));
             }
@@ -282,48 +261,32 @@ class ReleasedNodesIT {
     }
 
     private void assertWipedNodeRejoins(String release, Map<String, String> environment) throws Exception {
-        var cluster = new ThreeNodeCluster(processes);
-        for (int node = 0; node < 3; node++) {
-            cluster.environment(node, environment);
-            cluster.start(node, ReleasedJars.of(release));
-        }
-        cluster.awaitFormed();
+        cluster.environment(environment);
+        cluster.startAllWith(ReleasedJars.of(release), 0, 1, 2);
         assertThat(cluster.send(0, "before").status()).isLessThan(300);
-        assertThat(cluster.node(2).terminate()).isZero();
+        cluster.stop(2);
         Files.move(cluster.directory(2), processes.directory().resolve("lost"));
 
-        cluster.start(2);
-        cluster.awaitFormed();
+        cluster.rejoin(2);
 
         assertThat(cluster.send(2, "after").status()).isLessThan(300);
-        awaitEqualHashes(cluster);
+        awaitEqualHashes();
         // It counts toward the majority only once it has caught up.
-        assertThat(cluster.node(1).terminate()).isZero();
+        cluster.stop(1);
         cluster.awaitFormed();
         assertThat(cluster.drain(2)).containsExactly("before", "after");
     }
 
     private void assertPrints(Class<?> program, String server, List<String> expected) throws InterruptedException {
-        NodeProcess client = processes.start(server, Launch.plain().running(program));
-        assertThat(client.awaitExit()).as(client::toString).isZero();
-        assertThat(client.out().stream().skip(1)).containsExactlyElementsOf(expected);
+        assertThat(processes.start(server, Launch.plain().running(program)).succeeds().stream()
+                        .skip(1))
+                .containsExactlyElementsOf(expected);
     }
 
-    private static void awaitVoters(NodeProcess node, int voters) {
-        await().atMost(NodeProcess.TIMEOUT).until(() -> ThreeNodeCluster.voters(node) == voters);
-    }
-
-    private static void awaitEqualHashes(ThreeNodeCluster cluster) {
-        await().atMost(NodeProcess.TIMEOUT).until(() -> {
-            Set<String> states = new HashSet<>();
-            for (int node = 0; node < 3; node++) {
-                JsonNode stats = cluster.node(node).get("/stats").json();
-                states.add(stats.path("last_log_index").asText() + " "
-                        + stats.path("state_hash").asText());
-                states.add(stats.path("state_hash_index").asText() + " "
-                        + stats.path("state_hash").asText());
-            }
-            return states.size() == 1;
+    private void awaitEqualHashes() {
+        eventually().until(() -> {
+            ClusterStats stats = cluster.stats();
+            return stats.isFormed(3) && stats.hasEqualState();
         });
     }
 }

@@ -7,7 +7,7 @@ import io.raftqueue.released.Releases;
 import io.raftqueue.released.ReleasesSince;
 import io.raftqueue.system.harness.Launch;
 import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.Processes;
+import io.raftqueue.system.harness.ProcessFixture;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collection;
@@ -21,12 +21,11 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 
 /** Checks that scripts, dashboards and clients written for an earlier release still work with this build. */
 @Tag("compatibility")
-class ReleasedServerIT {
+class ReleasedServerIT extends ProcessFixture {
     private static final Path RECORDED = Path.of("../library/src/test/resources/released");
 
     private static final Pattern STATUS = Pattern.compile("(request .* is answered )(\\d{3})");
@@ -35,11 +34,6 @@ class ReleasedServerIT {
     private static final Map<String, String> CORRECTED = Map.of(
             "request 12 PUT /queues/orders {\"maxMessages\":1000,\"maxBytes\":0} is answered 204",
             "it creates the queue, which is 201 from release 97e8cd0 on");
-
-    @RegisterExtension
-    final Processes processes = new Processes();
-
-    private final String http = "localhost:" + processes.freePort();
 
     @Test
     void releasedSurfaceIsStillSupported() throws Exception {
@@ -63,21 +57,21 @@ class ReleasedServerIT {
     }
 
     private NodeProcess nodeAfter(String command, String export) throws InterruptedException {
-        NodeProcess node = processes
-                .start("-leader -id=node01 -raddr=localhost:%d -haddr=%s".formatted(processes.freePort(), http))
-                .awaitLine("node01 is leader of .*");
-        NodeProcess importing =
-                processes.start(command + " --server=" + http, Launch.plain().withInput(RECORDED.resolve(export)));
-        assertThat(importing.awaitExit()).as(importing::toString).isZero();
+        NodeProcess node = processes.startSingleNode();
+        processes
+                .start(command + " --server=" + node.http(), Launch.plain().withInput(RECORDED.resolve(export)))
+                .succeeds();
         return node;
     }
 
     @ParameterizedTest
     @ReleasesSince("740f17c7")
     void anExportWithSettingsImportsAsItDidInItsRelease(String release) throws Exception {
-        nodeAfter("import --settings", release + "-export.jsonl");
+        NodeProcess node = nodeAfter("import --settings", release + "-export.jsonl");
 
-        RecordedResponses.assertSame(RECORDED.resolve(release + "-import-responses.jsonl"), http);
+        RecordedResponses.assertSame(
+                RECORDED.resolve(release + "-import-responses.jsonl"),
+                node.http().toString());
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.raftqueue.system.releases;
 
+import static io.raftqueue.system.harness.NodeProcess.assertStatus;
 import static java.util.stream.Collectors.groupingBy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -12,11 +13,8 @@ import io.raftqueue.SendOptions;
 import io.raftqueue.released.Releases;
 import io.raftqueue.released.ReleasesSince;
 import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.Processes;
 import io.raftqueue.system.harness.ReleasedJars;
-import io.raftqueue.system.harness.ThreeNodeCluster;
 import io.raftqueue.system.traffic.LongPollClients;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -26,7 +24,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 
 /**
@@ -34,31 +31,28 @@ import org.junit.jupiter.params.ParameterizedTest;
  * long-poll. Where the formats allow it, it then rolls them back in the same way.
  */
 @Tag("compatibility")
-class RollingUpgradeIT {
-    @RegisterExtension
-    final Processes processes = new Processes();
+class RollingUpgradeIT extends ReleaseFixture {
 
     @ParameterizedTest
     @ReleasesSince(value = "363b94c", live = true)
     void nothingIsLostAndAllNodesServe(String release) throws Exception {
-        var cluster = new ThreeNodeCluster(processes);
-        upgrade(processes, cluster, release, Releases.since("2b8e069f").contains(release));
-        assertNoWarnings(cluster);
+        upgradeUnderLoad(release, Releases.since("2b8e069f").contains(release));
+        assertNoWarnings();
         if (Releases.since("dbcc26be").contains(release)) {
-            rollBack(cluster, release);
+            rollBack(release);
         }
     }
 
     /** Returns an upgraded cluster to a release with the same formats. Messages wait in this build's snapshots and log meanwhile. */
-    private void rollBack(ThreeNodeCluster cluster, String release) throws Exception {
+    private void rollBack(String release) throws Exception {
         LongPollClients clients = processes.register(LongPollClients.start(cluster, 2));
         List<String> backlog = new ArrayList<>();
         for (int node = 0; node < 3; node++) {
             backlog.add(sendToBacklog(cluster.node(node), "in snapshot " + node));
-            assertThat(cluster.node(node).post("/snapshot", "").status()).isEqualTo(204);
+            cluster.node(node).snapshot();
             backlog.add(sendToBacklog(cluster.node(node), "after snapshot " + node));
             clients.awaitServed(node, 100, release);
-            assertThat(cluster.node(node).terminate()).isZero();
+            cluster.stop(node);
             clients.onNodeStopped(node);
             cluster.start(node, ReleasedJars.of(release));
             cluster.awaitFormed();
@@ -73,52 +67,20 @@ class RollingUpgradeIT {
     }
 
     private static String sendToBacklog(NodeProcess node, String payload) throws Exception {
-        assertThat(node.post("/queues/backlog/messages", payload).status()).isEqualTo(201);
+        assertStatus(201, node.post("/queues/backlog/messages", payload));
         return payload;
     }
 
     @ParameterizedTest
     @ReleasesSince(value = "2b8e069f", live = true)
     void aClusterOnTheShippedJGroupsStackUpgrades(String release) throws Exception {
-        var cluster = new ThreeNodeCluster(processes);
-        for (int node = 0; node < 3; node++) {
-            cluster.environment(node, Map.of("RAFTQUEUE_ENGINE", "jgroups-raft"));
-        }
-        upgrade(processes, cluster, release, true);
-        assertNoWarnings(cluster);
+        cluster.environment(Map.of("RAFTQUEUE_ENGINE", "jgroups-raft"));
+        upgradeUnderLoad(release, true);
+        assertNoWarnings();
         assertThat(cluster.node(0).stat("engine")).isEqualTo("jgroups-raft");
     }
 
-    /** @param alternatesLeaders whether a new node leads two old ones, and then an old node two new ones */
-    static void upgrade(Processes processes, ThreeNodeCluster cluster, String release, boolean alternatesLeaders)
-            throws Exception {
-        Path jar = ReleasedJars.of(release);
-        for (int node = 0; node < 3; node++) {
-            cluster.start(node, jar);
-        }
-        cluster.awaitFormed();
-        cluster.send(0, "0"); // creates the queue
-        assertThat(cluster.receive(0)).isEqualTo("0");
-        LongPollClients clients = processes.register(LongPollClients.start(cluster, 1));
-
-        for (int node = 0; node < 3; node++) {
-            clients.awaitServed(node, 100, release);
-            assertThat(cluster.node(node).terminate()).isZero();
-            clients.onNodeStopped(node);
-            cluster.start(node);
-            cluster.awaitFormed();
-            if (alternatesLeaders && node < 2) {
-                cluster.lead(node == 0 ? 0 : 2);
-            }
-        }
-        for (int node = 0; node < 3; node++) {
-            clients.awaitServed(node, 100, release);
-        }
-
-        assertThat(clients.drainAndCheck(0)).isEmpty();
-    }
-
-    private static void assertNoWarnings(ThreeNodeCluster cluster) {
+    private void assertNoWarnings() {
         for (int node = 0; node < 3; node++) {
             assertThat(cluster.node(node).warnings()).isEmpty();
         }
@@ -127,15 +89,8 @@ class RollingUpgradeIT {
     @Test
     @Tag("slow")
     void workersKeepTheOrderAndLeaseRunsOnlyAfterTheUpgrade() throws Exception {
-        var cluster = new ThreeNodeCluster(processes);
-        for (int node = 0; node < 3; node++) {
-            cluster.start(node, ReleasedJars.of("740f17c7"));
-        }
-        cluster.awaitFormed();
-        try (RaftQueueClient client = RaftQueueClient.builder()
-                .to(cluster.httpAddress(0), cluster.httpAddress(1), cluster.httpAddress(2))
-                .timeout(NodeProcess.TIMEOUT)
-                .open()) {
+        cluster.startAllWith(ReleasedJars.of("740f17c7"), 0, 1, 2);
+        try (RaftQueueClient client = cluster.connect()) {
             var single = new OrderedWorker(client.queue("single", Integer.class).pipelined(), 0);
             var grouped =
                     new OrderedWorker(client.queue("grouped", Integer.class).pipelined(), 2);
@@ -147,9 +102,7 @@ class RollingUpgradeIT {
                     assertThat(worker.leasesAhead(cluster.node(node))).isFalse();
                 }
                 workers.forEach(OrderedWorker::send);
-                assertThat(cluster.node(node).terminate()).isZero();
-                cluster.start(node);
-                cluster.awaitFormed();
+                cluster.upgrade(node);
             }
 
             for (OrderedWorker worker : List.of(single, grouped)) {

@@ -1,5 +1,6 @@
 package io.raftqueue.system.releases;
 
+import static io.raftqueue.system.harness.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -11,11 +12,8 @@ import io.raftqueue.SendOptions;
 import io.raftqueue.TenantStatus;
 import io.raftqueue.Worker;
 import io.raftqueue.server.client.NodeClient.Response;
-import io.raftqueue.system.harness.Launch;
 import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.Processes;
 import io.raftqueue.system.harness.ReleasedJars;
-import io.raftqueue.system.harness.ThreeNodeCluster;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -26,30 +24,21 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tenants during and after a rolling upgrade from the last release without them, and with the client of that release. */
 @Tag("slow")
-class TenantUpgradeIT {
+class TenantUpgradeIT extends ReleaseFixture {
     private static final String REFUSAL = "has tenants";
     private static final SendOptions ACME = SendOptions.none().tenant("acme");
 
-    @RegisterExtension
-    final Processes processes = new Processes();
-
     private final Path released = ReleasedJars.of("2b8e069f");
-    private ThreeNodeCluster cluster;
 
     @Test
     void tenantsAreRefusedByNameUntilAllNodesHaveThem() throws Exception {
-        cluster = new ThreeNodeCluster(processes);
-        for (int node = 0; node < 3; node++) {
-            cluster.start(node, released);
-        }
-        cluster.awaitFormed();
+        cluster.startAllWith(released, 0, 1, 2);
         assertClientIsRefused(2);
 
-        upgrade(0);
+        cluster.upgrade(0);
         assertClientIsRefused(0);
         assertClientIsRefused(2);
         Response refused = cluster.node(0).post("/queues/orders/messages?tenant=acme", "1");
@@ -62,28 +51,12 @@ class TenantUpgradeIT {
         try (RaftQueueClient client = connect(0)) {
             RaftQueue<String> orders = client.queue("orders", String.class);
             assertThat(orders.purge()).as("only the ordinary sends").isEqualTo(6);
-            upgrade(1);
-            upgrade(2);
+            cluster.upgrade(1);
+            cluster.upgrade(2);
 
-            await().atMost(NodeProcess.TIMEOUT)
-                    .ignoreException(NoLeaderException.class)
-                    .until(() -> orders.send("a1", ACME) > 0);
+            onceSupported(() -> assertThat(orders.send("a1", ACME)).isPositive());
             assertReleasedClientForwards(client);
         }
-    }
-
-    private void upgrade(int node) throws InterruptedException {
-        assertThat(cluster.node(node).terminate()).isZero();
-        cluster.start(node);
-        cluster.awaitFormed();
-    }
-
-    /** No call of this client ends by its timeout while the test waits. */
-    private RaftQueueClient connect(int node) {
-        return RaftQueueClient.builder()
-                .to(cluster.httpAddress(node))
-                .timeout(NodeProcess.TIMEOUT.multipliedBy(10))
-                .open();
     }
 
     /** The first calls are queued before the client knows the cluster. */
@@ -123,9 +96,8 @@ class TenantUpgradeIT {
         orders.sendAll(List.of("a2", "a3"), payload -> ACME);
         orders.sendAll(List.of("b1", "b2"), payload -> SendOptions.none().tenant("bolt"));
 
-        NodeProcess forwarder =
-                processes.start(cluster.httpAddress(1), Launch.plain().running(Forwarder.class, released));
-        await().atMost(NodeProcess.TIMEOUT).until(() -> copies.size() == 2);
+        NodeProcess forwarder = startProgram(Forwarder.class, released, 1);
+        eventually().until(() -> copies.size() == 2);
 
         // Its probes and long polls take about one request a second.
         long before = responses(cluster.node(1));
@@ -138,8 +110,7 @@ class TenantUpgradeIT {
                 .isLessThan(10 + 2 * Duration.ofNanos(System.nanoTime() - start).toSeconds());
 
         orders.changeSettings(Map.of("tenantRateLimit", ""));
-        assertThat(forwarder.awaitExit()).as(forwarder::toString).isZero();
-        assertThat(forwarder.out()).containsExactly("library " + released.toRealPath());
+        assertThat(outputOf(forwarder, released)).isEmpty();
         assertThat(copies.tenants(9)).extracting(TenantStatus::name).containsExactly("acme", "bolt");
         assertThat(copies.poll(9, Duration.ZERO))
                 .extracting(message -> message.tenant() + " " + message.payload())
@@ -162,12 +133,7 @@ class TenantUpgradeIT {
         private Forwarder() {}
 
         public static void main(String[] args) throws Exception {
-            var library = RaftQueue.class.getProtectionDomain().getCodeSource().getLocation();
-            System.out.println("library " + Path.of(library.toURI()).toRealPath());
-            try (RaftQueueClient client = RaftQueueClient.builder()
-                    .to("http://" + args[0])
-                    .timeout(Duration.ofMinutes(1))
-                    .open()) {
+            try (RaftQueueClient client = ReleasedClient.open(args)) {
                 RaftQueue<String> copies = client.queue("copies", String.class);
                 var forwarded = new CountDownLatch(5);
                 try (Worker worker = client.queue("orders", String.class).subscribe(1, delivery -> {

@@ -3,7 +3,7 @@ package io.raftqueue.system.traffic;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.raftqueue.server.client.NodeClient.Response;
 import io.raftqueue.simulation.FifoChecker;
-import io.raftqueue.system.harness.ThreeNodeCluster;
+import io.raftqueue.system.harness.ProcessCluster;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -31,7 +31,7 @@ public final class CheckedClients implements Closeable {
     private static final Set<Integer> NOT_APPLIED = Set.of(429, 503, 507);
     private static final long TAKE_PERIOD_MILLIS = 50;
 
-    private final ThreeNodeCluster cluster;
+    private final ProcessCluster cluster;
     private final FifoChecker history = new FifoChecker();
     private final CountDownLatch stop = new CountDownLatch(1);
     private final List<Thread> threads = new ArrayList<>();
@@ -44,7 +44,7 @@ public final class CheckedClients implements Closeable {
     private long acknowledged;
     private long taken;
 
-    private CheckedClients(ThreeNodeCluster cluster) {
+    private CheckedClients(ProcessCluster cluster) {
         this.cluster = cluster;
     }
 
@@ -54,7 +54,7 @@ public final class CheckedClients implements Closeable {
      * @param perNode the number of senders on each node
      * @param periodMillis the pause between two sends of one sender
      */
-    public static CheckedClients start(ThreeNodeCluster cluster, int perNode, long periodMillis) {
+    public static CheckedClients start(ProcessCluster cluster, int perNode, long periodMillis) {
         var clients = new CheckedClients(cluster);
         for (int i = 0; i < 3 * perNode; i++) {
             int node = i % 3;
@@ -91,7 +91,7 @@ public final class CheckedClients implements Closeable {
         int status;
         try {
             status = cluster.node(node)
-                    .post("/send?" + DEADLINE, ThreeNodeCluster.comment(Long.toString(number)))
+                    .post("/send?" + DEADLINE, ProcessCluster.comment(Long.toString(number)))
                     .status();
         } catch (ConnectException e) {
             return; // the request was never sent

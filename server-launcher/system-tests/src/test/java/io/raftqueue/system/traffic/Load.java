@@ -3,7 +3,7 @@ package io.raftqueue.system.traffic;
 import io.raftqueue.server.client.NodeClient.Response;
 import io.raftqueue.simulation.FifoChecker;
 import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.ThreeNodeCluster;
+import io.raftqueue.system.harness.ProcessCluster;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,16 +35,16 @@ public final class Load implements AutoCloseable {
      *
      * @param perSecond the total rate of all clients, or 0 for unthrottled
      */
-    public static Load on(ThreeNodeCluster cluster, List<Integer> nodes, int clients, int perSecond) {
+    public static Load on(ProcessCluster cluster, List<Integer> nodes, int clients, int perSecond) {
         return new Load(new AtomicLong(), new FifoChecker()).start(cluster, nodes, clients, perSecond);
     }
 
     /** Starts more load on the same queue, sharing this load's history. */
-    public Load andThen(ThreeNodeCluster cluster, List<Integer> nodes, int clients, int perSecond) {
+    public Load andThen(ProcessCluster cluster, List<Integer> nodes, int clients, int perSecond) {
         return new Load(numbers, history).start(cluster, nodes, clients, perSecond);
     }
 
-    private Load start(ThreeNodeCluster cluster, List<Integer> nodes, int clients, int perSecond) {
+    private Load start(ProcessCluster cluster, List<Integer> nodes, int clients, int perSecond) {
         long periodNanos = perSecond == 0 ? 0 : TimeUnit.SECONDS.toNanos(clients) / perSecond;
         for (int i = 0; i < clients; i++) {
             int node = nodes.get(i % nodes.size());
@@ -55,7 +55,7 @@ public final class Load implements AutoCloseable {
         return this;
     }
 
-    private void send(ThreeNodeCluster cluster, int node, long periodNanos) {
+    private void send(ProcessCluster cluster, int node, long periodNanos) {
         try {
             long due = System.nanoTime();
             while (!stop.await(Math.max(0, due - System.nanoTime()), TimeUnit.NANOSECONDS)) {
@@ -67,7 +67,7 @@ public final class Load implements AutoCloseable {
         }
     }
 
-    private void send(ThreeNodeCluster cluster, int node) throws InterruptedException {
+    private void send(ProcessCluster cluster, int node) throws InterruptedException {
         long number = numbers.incrementAndGet();
         long called = System.nanoTime();
         boolean stored;
@@ -94,7 +94,7 @@ public final class Load implements AutoCloseable {
     }
 
     /** Drains the queue through these nodes and returns the violations found in the history. */
-    public List<String> drainAndCheck(ThreeNodeCluster cluster, List<Integer> nodes, int takers) throws Exception {
+    public List<String> drainAndCheck(ProcessCluster cluster, List<Integer> nodes, int takers) throws Exception {
         ExecutorService threads = Executors.newFixedThreadPool(takers);
         List<Future<?>> running = new ArrayList<>();
         for (int i = 0; i < takers; i++) {

@@ -1,13 +1,12 @@
 package io.raftqueue.system.traffic;
 
-import static org.awaitility.Awaitility.await;
+import static io.raftqueue.system.harness.Waits.eventually;
 
 import io.raftqueue.simulation.FifoChecker;
 import io.raftqueue.system.harness.HttpConnection;
 import io.raftqueue.system.harness.HttpConnection.NotConnectedException;
 import io.raftqueue.system.harness.HttpConnection.Response;
-import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.ThreeNodeCluster;
+import io.raftqueue.system.harness.ProcessCluster;
 import java.io.Closeable;
 import java.io.IOException;
 import java.time.Duration;
@@ -60,7 +59,7 @@ public final class LongPollClients implements Closeable {
         }
     }
 
-    private final ThreeNodeCluster cluster;
+    private final ProcessCluster cluster;
     private final long seed;
     private final FifoChecker history = new FifoChecker();
     private final AtomicLong numbers = new AtomicLong();
@@ -75,12 +74,12 @@ public final class LongPollClients implements Closeable {
     private final List<Thread> takers = new ArrayList<>();
     private volatile boolean quiet;
 
-    private LongPollClients(ThreeNodeCluster cluster, long seed) {
+    private LongPollClients(ProcessCluster cluster, long seed) {
         this.cluster = cluster;
         this.seed = seed;
     }
 
-    public static LongPollClients start(ThreeNodeCluster cluster, long seed) {
+    public static LongPollClients start(ProcessCluster cluster, long seed) {
         var clients = new LongPollClients(cluster, seed);
         for (int node = 0; node < 3; node++) {
             for (int i = 0; i < SENDERS; i++) {
@@ -113,7 +112,7 @@ public final class LongPollClients implements Closeable {
         }
 
         Thread start(Step step) {
-            var thread = new Thread(() -> repeat(step), "client of " + ThreeNodeCluster.id(node));
+            var thread = new Thread(() -> repeat(step), "client of " + ProcessCluster.id(node));
             thread.start();
             return thread;
         }
@@ -126,7 +125,7 @@ public final class LongPollClients implements Closeable {
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             } catch (IOException | RuntimeException e) {
-                errors.add("a client of " + ThreeNodeCluster.id(node) + " failed: " + e);
+                errors.add("a client of " + ProcessCluster.id(node) + " failed: " + e);
             }
         }
 
@@ -141,7 +140,7 @@ public final class LongPollClients implements Closeable {
             }
             long number = numbers.incrementAndGet();
             var call = new Call(node, "POST /send", System.nanoTime());
-            Response response = execute(call, ThreeNodeCluster.comment(Long.toString(number)));
+            Response response = execute(call, ProcessCluster.comment(Long.toString(number)));
             if (response == null) {
                 pause(PAUSE_MILLIS);
             } else if (response.status() == 201) {
@@ -221,8 +220,7 @@ public final class LongPollClients implements Closeable {
     /** Waits until this node has served this many more sends and takes. */
     public void awaitServed(int node, int calls, String scenario) {
         int before = served.get(node);
-        await(calls + " calls served, " + scenario)
-                .atMost(NodeProcess.TIMEOUT)
+        eventually(calls + " calls served, " + scenario)
                 .pollInterval(Duration.ofMillis(1))
                 .until(() -> served.get(node) >= before + calls);
     }
