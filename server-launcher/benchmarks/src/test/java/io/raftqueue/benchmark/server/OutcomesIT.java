@@ -18,6 +18,7 @@ import io.raftqueue.simulation.FaultProxy;
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.ReverseProxy;
 import io.raftqueue.system.harness.NodeProcess;
+import io.raftqueue.system.traffic.LongPoll;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -254,7 +255,7 @@ final class OutcomesIT {
     }
 
     private static CompletableFuture<Long> longPoll(URI uri) {
-        return LongPolls.get(uri).thenCompose(response -> {
+        return LongPoll.start("GET", uri).response().thenCompose(response -> {
             assertThat(response).startsWith("HTTP/1.1 200");
             try {
                 JsonNode outcome = JSON.readTree(response.substring(response.indexOf('{')));

@@ -7,6 +7,7 @@ import io.raftqueue.system.harness.HttpConnection.Response;
 import io.raftqueue.system.harness.Launch;
 import io.raftqueue.system.harness.NodeProcess;
 import io.raftqueue.system.harness.Processes;
+import io.raftqueue.system.traffic.ClientThreads;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -42,8 +43,7 @@ final class Backup implements AutoCloseable {
 
     private final Set<String> unknown = new HashSet<>();
     private final long first;
-    private final Thread sender = new Thread(this::keepSending, "sends during the backup");
-    private volatile boolean copied;
+    private final ClientThreads sender = new ClientThreads();
 
     Backup(Path run, Cluster cluster, Random random, ChaosLog log) {
         this.run = run;
@@ -60,14 +60,7 @@ final class Backup implements AutoCloseable {
             send();
             return acknowledged.size() >= REQUIRED_MESSAGES;
         });
-        sender.start();
-    }
-
-    private void keepSending() {
-        while (!copied) {
-            send();
-            Clients.pause(50);
-        }
+        sender.repeat("sends during the backup", 50, this::send);
     }
 
     private void send() {
@@ -96,8 +89,7 @@ final class Backup implements AutoCloseable {
      * describes.
      */
     void restore(Duration timeout) throws IOException, InterruptedException {
-        copied = true;
-        sender.join();
+        sender.stop();
         int used = originals.size() / 2 + 1;
         verify(copies.get(random.nextInt(copies.size())));
         Files.createDirectories(run.resolve("scratch"));
@@ -200,10 +192,7 @@ final class Backup implements AutoCloseable {
 
     @Override
     public void close() throws IOException, InterruptedException {
-        copied = true;
-        if (sender.isAlive()) {
-            sender.join();
-        }
+        sender.stop();
         for (Path copy : copies) {
             Processes.delete(copy);
         }

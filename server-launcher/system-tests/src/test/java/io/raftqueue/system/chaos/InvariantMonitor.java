@@ -1,13 +1,11 @@
 package io.raftqueue.system.chaos;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import java.util.ArrayList;
+import io.raftqueue.system.traffic.ClientThreads;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Polls every slot several times a second, and checks that each term has one leader and that equal indexes have equal
@@ -19,26 +17,15 @@ final class InvariantMonitor implements AutoCloseable {
     private final Map<Long, String> leaders = new ConcurrentHashMap<>();
     private final Map<Long, String> hashes = new ConcurrentHashMap<>();
     private final List<String> violations = new CopyOnWriteArrayList<>();
-    private final CountDownLatch stop = new CountDownLatch(1);
-    private final List<Thread> threads = new ArrayList<>();
+    private final ClientThreads threads = new ClientThreads();
 
     InvariantMonitor(Cluster cluster) {
         for (NodeSlot slot : cluster.slots()) {
-            var thread = new Thread(() -> poll(slot), "watch " + slot.number());
-            threads.add(thread);
-            thread.start();
-        }
-    }
-
-    private void poll(NodeSlot slot) {
-        try {
-            while (!stop.await(POLL_MILLIS, TimeUnit.MILLISECONDS)) {
+            threads.repeat("watch " + slot.number(), POLL_MILLIS, () -> {
                 if (slot.isRunning()) {
                     check(slot.stats());
                 }
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+            });
         }
     }
 
@@ -72,9 +59,6 @@ final class InvariantMonitor implements AutoCloseable {
 
     @Override
     public void close() throws InterruptedException {
-        stop.countDown();
-        for (Thread thread : threads) {
-            thread.join();
-        }
+        threads.stop();
     }
 }

@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftqueue.system.harness.HttpConnection;
 import io.raftqueue.system.harness.HttpConnection.Response;
 import io.raftqueue.system.harness.ThreeNodeFixture;
+import io.raftqueue.system.traffic.ClientThreads;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Matcher;
@@ -36,7 +36,7 @@ class ChainIT extends ThreeNodeFixture {
     private static final Pattern MESSAGE = Pattern.compile("\"payload\":([0-9]+),\"receipt\":\"([^\"]+)\"");
     private static final Pattern PAYLOAD = Pattern.compile("\"payload\":([0-9]+)");
 
-    private final CountDownLatch stop = new CountDownLatch(1);
+    private final ClientThreads workers = processes.register(new ClientThreads());
     private final AtomicInteger crashes = new AtomicInteger();
 
     @Test
@@ -45,13 +45,11 @@ class ChainIT extends ThreeNodeFixture {
         for (String queue : CHAIN) {
             requestWithFailover(0, "PUT", "/queues/" + queue, "{\"lease\":\"2s\",\"maxDeliveries\":0}");
         }
-        List<Thread> workers = new ArrayList<>();
+
         for (int i = 0; i < WORKERS; i++) {
             int number = i;
-            Thread worker =
-                    new Thread(() -> work(new Random(SEED + number), CHAIN.get(number % 2), CHAIN.get(number % 2 + 1)));
-            worker.start();
-            workers.add(worker);
+            var own = new Random(SEED + number);
+            workers.repeat("worker" + number, 0, () -> work(own, CHAIN.get(number % 2), CHAIN.get(number % 2 + 1)));
         }
         Random random = new Random(SEED);
         for (int kill = 0; kill <= KILLS; kill++) {
@@ -59,19 +57,16 @@ class ChainIT extends ThreeNodeFixture {
             if (kill < KILLS) {
                 int victim = random.nextInt(3);
                 cluster.node(victim).kill();
-                stop.await(random.nextInt(500), TimeUnit.MILLISECONDS);
+                Thread.sleep(random.nextInt(500));
                 cluster.rejoin(victim);
             }
         }
         while (!requestWithFailover(0, "GET", "/queues/done", "").body().contains("\"depth\":" + ORDERS + ",")) {
-            assertThat(workers).as("seed %d", SEED).allMatch(Thread::isAlive);
-            stop.await(200, TimeUnit.MILLISECONDS);
+            workers.assertNoneFailed();
+            Thread.sleep(200);
         }
-        stop.await(3, TimeUnit.SECONDS); // leases last 2 s, so any duplicate has appeared by now
-        stop.countDown();
-        for (Thread worker : workers) {
-            worker.join();
-        }
+        Thread.sleep(3_000); // leases last 2 s, so any duplicate has appeared by now
+        workers.stop();
         System.out.printf(
                 "%d orders through %d queues, %d worker crashes, %d node kills%n",
                 ORDERS, CHAIN.size(), crashes.get(), KILLS);
@@ -98,23 +93,16 @@ class ChainIT extends ThreeNodeFixture {
         }
     }
 
-    private void work(Random random, String from, String to) {
-        try {
-            while (stop.getCount() > 0) {
-                Response leased = tryRequest(random.nextInt(3), "POST", "/queues/" + from + "/lease?wait=1s", "");
-                Matcher message = leased == null || leased.status() != 200 ? null : MESSAGE.matcher(leased.body());
-                if (message == null || !message.find()) {
-                    stop.await(10, TimeUnit.MILLISECONDS);
-                } else if (random.nextInt(25) == 0) {
-                    crashes.incrementAndGet(); // simulated crash: neither ack nor nack
-                } else {
-                    String sends = "{\"sends\":[{\"queue\":\"%s\",\"payload\":%s}]}".formatted(to, message.group(1));
-                    requestWithFailover(
-                            0, "POST", "/queues/" + from + "/deliveries/" + message.group(2) + "/ack", sends);
-                }
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+    private void work(Random random, String from, String to) throws InterruptedException {
+        Response leased = tryRequest(random.nextInt(3), "POST", "/queues/" + from + "/lease?wait=1s", "");
+        Matcher message = leased == null || leased.status() != 200 ? null : MESSAGE.matcher(leased.body());
+        if (message == null || !message.find()) {
+            Thread.sleep(10);
+        } else if (random.nextInt(25) == 0) {
+            crashes.incrementAndGet(); // simulated crash: neither ack nor nack
+        } else {
+            String sends = "{\"sends\":[{\"queue\":\"%s\",\"payload\":%s}]}".formatted(to, message.group(1));
+            requestWithFailover(0, "POST", "/queues/" + from + "/deliveries/" + message.group(2) + "/ack", sends);
         }
     }
 
@@ -130,7 +118,7 @@ class ChainIT extends ThreeNodeFixture {
                         .isTrue();
                 return response;
             }
-            stop.await(20, TimeUnit.MILLISECONDS);
+            Thread.sleep(20);
         }
     }
 

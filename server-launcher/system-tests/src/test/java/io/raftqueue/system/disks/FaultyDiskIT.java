@@ -45,12 +45,7 @@ class FaultyDiskIT extends DiskFixture {
         disks = startOnFaultyDisks();
         assertThat(disks).allSatisfy(disk -> assertThat(disk.processes()).isPositive());
         clients = processes.register(CheckedClients.start(cluster, 2, 20));
-        awaitSends(100);
-    }
-
-    private void awaitSends(int count) {
-        long before = clients.acknowledged();
-        eventually("sends succeed").until(() -> clients.acknowledged() > before + count);
+        clients.awaitSends(100);
     }
 
     private void assertOnlyFaultyNodeExits(IntSupplier selectNode, DiskError error) throws Exception {
@@ -63,14 +58,14 @@ class FaultyDiskIT extends DiskFixture {
             assertStatus(503, failing.get("/readyz"));
             assertThat(failing.get("/readyz").body()).contains("failed: ").contains("Input/output error");
         });
-        awaitSends(100);
+        clients.awaitSends(100);
         assertThat(failing.awaitExit()).isEqualTo(1);
         assertThat(failing.err()).anyMatch(line -> line.contains(ProcessCluster.id(node) + " stopped: "));
         assertThat(disks.get(node).count(error.count)).isPositive();
 
         disks.get(node).heal();
         cluster.rejoin(node);
-        awaitSends(100);
+        clients.awaitSends(100);
         assertThat(clients.drainAndCheck(node))
                 .as("%s, %s", clients, disks.get(node))
                 .isEmpty();
@@ -101,7 +96,7 @@ class FaultyDiskIT extends DiskFixture {
     void shortWritesAreContinued() throws Exception {
         startCluster();
         disks.forEach(FaultyDisk::shortWrites);
-        awaitSends(300);
+        clients.awaitSends(300);
         for (int node = 0; node < 3; node++) {
             // Large enough that new segments are also created with short writes.
             for (int i = 0; i < 15; i++) {
@@ -111,7 +106,7 @@ class FaultyDiskIT extends DiskFixture {
         }
         cluster.killAll();
         cluster.startAll();
-        awaitSends(100);
+        clients.awaitSends(100);
         assertThat(clients.drainAndCheck(1)).as("%s", clients).isEmpty();
         System.out.println("short writes, killed, restarted: " + clients);
         assertThat(disks)

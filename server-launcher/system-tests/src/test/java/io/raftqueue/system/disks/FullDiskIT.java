@@ -49,7 +49,7 @@ class FullDiskIT extends DiskFixture {
     private void startCluster() throws Exception {
         disks = startOnSmallDisks(MEGABYTES);
         clients = processes.register(CheckedClients.start(cluster, 2, 20));
-        awaitSends();
+        clients.awaitSends(100);
     }
 
     private List<Integer> followers() {
@@ -66,11 +66,6 @@ class FullDiskIT extends DiskFixture {
                     .as("free on %s", ProcessCluster.id(node))
                     .isLessThan(watermark);
         }
-    }
-
-    private void awaitSends() {
-        long before = clients.acknowledged();
-        eventually("sends succeed").until(() -> clients.acknowledged() > before + 100);
     }
 
     /** Waits until every node rejects sends, and checks that nothing is acknowledged afterwards. */
@@ -93,7 +88,7 @@ class FullDiskIT extends DiskFixture {
      * logs are intact.
      */
     private void finish() throws Exception {
-        awaitSends();
+        clients.awaitSends(100);
         assertThat(clients.drainAndCheck(2)).as("%s", clients).isEmpty();
         System.out.println(clients);
         eventually("all nodes have the same applied index")
@@ -133,7 +128,7 @@ class FullDiskIT extends DiskFixture {
 
         List<Integer> others = List.of((full + 1) % 3, (full + 2) % 3);
         assertThat(sendBulk(80, others)).as("the others are a majority").containsExactly(201);
-        awaitSends();
+        clients.awaitSends(100);
         NodeProcess fullNode = cluster.node(full);
         for (String path : List.of("/queues/bulk/messages", "/queues/bulk/receive")) {
             await("the full node rejects the request as not applied").untilAsserted(() -> {
@@ -160,7 +155,7 @@ class FullDiskIT extends DiskFixture {
         // The leader keeps its role for a few seconds in case space is freed.
         eventually("another node is leader").until(() -> cluster.leader() != full);
         assertThat(sendBulk(1, ALL)).containsExactly(201);
-        awaitSends();
+        clients.awaitSends(100);
         disks.get(full).free();
         finish();
     }
@@ -188,7 +183,7 @@ class FullDiskIT extends DiskFixture {
         fill(ALL, level);
 
         awaitRejections();
-        clients.drain(1);
+        clients.drain(1, 100);
         for (SmallDisk disk : disks) {
             disk.free();
         }

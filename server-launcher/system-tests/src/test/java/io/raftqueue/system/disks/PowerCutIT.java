@@ -11,6 +11,7 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -87,7 +88,12 @@ class PowerCutIT extends DiskFixture {
         Thread.sleep(random.nextInt(1_000));
         return eventually("%d acknowledged sends a second (seed %d)".formatted(RATE, SEED))
                 .pollInterval(Duration.ofMillis(20))
-                .until(clients::acknowledgedPerSecond, rate -> rate >= RATE);
+                .until(() -> lastSecond(clients), rate -> rate >= RATE);
+    }
+
+    private static int lastSecond(CheckedClients clients) {
+        long now = System.nanoTime();
+        return (int) clients.perSecond(now - TimeUnit.SECONDS.toNanos(1), now);
     }
 
     /** Cuts the disks at the same instant. The processes may run a moment longer and see the errors. */

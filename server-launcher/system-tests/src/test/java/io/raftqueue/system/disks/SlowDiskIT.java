@@ -58,10 +58,7 @@ class SlowDiskIT extends DiskFixture {
             eventually("a blocked fsync").until(() -> disk.count(FaultyDisk.Count.HUNG_FSYNCS) > 0);
             // In steps, so that the timeout bounds a standstill and not the rate.
             for (int step = 0; step < STEPS_BESIDE_HANGING_DISK; step++) {
-                int wanted = load.count() + SENDS_PER_STEP;
-                eventually("acknowledged sends beside the hanging disk")
-                        .pollInterval(Duration.ofMillis(10))
-                        .until(load::count, count -> count >= wanted);
+                load.awaitSends(SENDS_PER_STEP);
             }
         }
 
@@ -69,8 +66,7 @@ class SlowDiskIT extends DiskFixture {
         disk.heal();
         cluster.node(healthy.get(0)).kill();
         assertStatus(201, cluster.node(hanging).post("/queues/other/messages?timeout=60s", "1"));
-        assertThat(load.drainAndCheck(cluster, List.of(hanging, healthy.get(1)), 2))
-                .isEmpty();
+        assertThat(load.drainAndCheck(List.of(hanging, healthy.get(1)), 2)).isEmpty();
     }
 
     @Test

@@ -16,6 +16,7 @@ import io.raftqueue.system.harness.NodeProcess;
 import io.raftqueue.system.harness.ProcessCluster;
 import io.raftqueue.system.harness.ThreeNodeFixture;
 import io.raftqueue.system.harness.Timings;
+import io.raftqueue.system.traffic.ClientThreads;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -29,10 +30,6 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -85,13 +82,12 @@ class FrozenLeaderRetryIT extends ThreeNodeFixture {
     private final AtomicInteger sendsInFlight = new AtomicInteger();
     private final AtomicInteger takesInFlight = new AtomicInteger();
     private final List<RaftNode> embedded = new ArrayList<>();
-    private final ExecutorService threads = Executors.newCachedThreadPool();
 
     private final NodeProcess[] jars = new NodeProcess[2];
 
     @AfterEach
     void closeAll() {
-        threads.shutdownNow();
+
         embedded.forEach(RaftNode::close);
     }
 
@@ -105,7 +101,7 @@ class FrozenLeaderRetryIT extends ThreeNodeFixture {
 
         for (int round = 0; round < ROUNDS; round++) {
             NodeProcess leader = awaitExternalLeader();
-            var clients = new Clients(random.nextLong());
+            ClientThreads clients = startClients(new Random(random.nextLong()));
             clients.pause(50 + random.nextInt(100));
             leader.freeze();
             long frozen = System.nanoTime();
@@ -124,7 +120,7 @@ class FrozenLeaderRetryIT extends ThreeNodeFixture {
                 frozenPastGrace.add(frozenSend);
             }
             clients.pause(random.nextInt(300));
-            clients.stop();
+            stopClients(clients);
             if ((round + 1) % 20 == 0 || round + 1 == ROUNDS) {
                 drainAndCheck();
                 System.out.printf(
@@ -211,48 +207,27 @@ class FrozenLeaderRetryIT extends ThreeNodeFixture {
         }
     }
 
-    /** Producers and consumers on every member, for one round. */
-    private final class Clients {
-        private final CountDownLatch stop = new CountDownLatch(1);
-        private final List<Future<?>> running = new ArrayList<>();
-
-        Clients(long seed) {
-            var sends = new Semaphore(CONCURRENT_SENDS);
-            var random = new Random(seed);
-            run(1, () -> {
-                sends.acquire();
-                sendEmbedded(random.nextBoolean() ? SHORT : LONG, sends);
-                return null;
-            });
-            run(2, () -> take(() -> queue().poll()));
-            for (NodeProcess jar : jars) {
-                run(3, () -> sendOverHttp(jar, random.nextBoolean() ? SHORT : LONG));
-                run(4, () -> take(() -> number(jar.get("/recieve?timeout=60s"))));
-            }
+    /** Starts producers and consumers on every member, for one round. */
+    private ClientThreads startClients(Random random) {
+        ClientThreads clients = processes.register(new ClientThreads());
+        var sends = new Semaphore(CONCURRENT_SENDS);
+        clients.repeat("embedded sender", 1, () -> {
+            sends.acquire();
+            sendEmbedded(random.nextBoolean() ? SHORT : LONG, sends);
+        });
+        clients.repeat("embedded taker", 2, () -> take(() -> queue().poll()));
+        for (NodeProcess jar : jars) {
+            clients.repeat("sender", 3, () -> sendOverHttp(jar, random.nextBoolean() ? SHORT : LONG));
+            clients.repeat("taker", 4, () -> take(() -> number(jar.get("/recieve?timeout=60s"))));
         }
+        return clients;
+    }
 
-        private void run(int pauseMillis, Callable<?> call) {
-            running.add(threads.submit(() -> {
-                while (!stop.await(pauseMillis, TimeUnit.MILLISECONDS)) {
-                    call.call();
-                }
-                return null;
-            }));
-        }
-
-        void pause(int millis) throws InterruptedException {
-            stop.await(millis, TimeUnit.MILLISECONDS);
-        }
-
-        void stop() throws Exception {
-            stop.countDown();
-            for (Future<?> client : running) {
-                client.get(NodeProcess.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
-            }
-            await("every send has completed").atMost(LONG.plusSeconds(10)).until(() -> sendsInFlight.get() == 0);
-            for (int member = 0; member < 3; member++) {
-                sendBarrier(member);
-            }
+    private void stopClients(ClientThreads clients) throws Exception {
+        clients.stop();
+        await("every send has completed").atMost(LONG.plusSeconds(10)).until(() -> sendsInFlight.get() == 0);
+        for (int member = 0; member < 3; member++) {
+            sendBarrier(member);
         }
     }
 

@@ -12,6 +12,7 @@ import io.raftqueue.system.harness.Launch;
 import io.raftqueue.system.harness.NodeProcess;
 import io.raftqueue.system.harness.ProcessCluster;
 import io.raftqueue.system.harness.ProcessFixture;
+import io.raftqueue.system.traffic.ClientThreads;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -20,10 +21,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
@@ -111,21 +108,16 @@ class IsolatedLeaderIT extends ProcessFixture {
     private List<String> requestWhileIsolated(ProcessCluster cluster, int leader, List<String> expected)
             throws Exception {
         Set<String> served = ConcurrentHashMap.newKeySet();
-        var stop = new CountDownLatch(1);
-        ExecutorService clients = Executors.newCachedThreadPool();
-        List<Future<?>> running = new ArrayList<>();
+        ClientThreads clients = processes.register(new ClientThreads());
         requests()
-                .forEach((name, request) -> running.add(clients.submit(() -> {
-                    while (!stop.await(10, TimeUnit.MILLISECONDS)) {
-                        Response response = request.to(cluster.node(leader));
-                        if (response.status() != 503 && response.status() != 504) {
-                            served.add(name + ": " + response);
-                        }
+                .forEach((name, request) -> clients.repeat(name, 10, () -> {
+                    Response response = request.to(cluster.node(leader));
+                    if (response.status() != 503 && response.status() != 504) {
+                        served.add(name + ": " + response);
                     }
-                    return null;
-                })));
+                }));
         long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS);
-        for (int i = 0; System.nanoTime() < until; i++, stop.await(20, TimeUnit.MILLISECONDS)) {
+        for (int i = 0; System.nanoTime() < until; i++, clients.pause(20)) {
             int other = (leader + 1 + i % 2) % 3;
             assertThat(cluster.send(other, "meanwhile " + i).status())
                     .as("the others serve")
@@ -133,11 +125,7 @@ class IsolatedLeaderIT extends ProcessFixture {
             expected.add("meanwhile " + i);
             assertThat(cluster.receive(other)).as("the others serve").isEqualTo(expected.remove(0));
         }
-        stop.countDown();
-        for (Future<?> client : running) {
-            client.get(30, TimeUnit.SECONDS);
-        }
-        clients.shutdown();
+        clients.stop();
         return List.copyOf(served);
     }
 

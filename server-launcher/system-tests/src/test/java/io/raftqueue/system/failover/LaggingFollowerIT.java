@@ -48,7 +48,7 @@ class LaggingFollowerIT extends ThreeNodeFixture {
             }
         }
 
-        try (Load load = fill.andThen(cluster, List.of(leader, other), perSecond <= 20 ? 2 : 8, perSecond)) {
+        try (Load load = fill.andThen(List.of(leader, other), perSecond <= 20 ? 2 : 8, perSecond)) {
             TimeUnit.SECONDS.sleep(1);
             long restartedAt = System.nanoTime();
             cluster.start(down);
@@ -70,7 +70,7 @@ class LaggingFollowerIT extends ThreeNodeFixture {
                     "a follower %d entries behind (%d messages, written in %d ms), snapshot %s: caught up under %d "
                             + "sends/s (%.0f/s meanwhile) in %d ms after its start; the other killed: longest gap %d ms%n",
                     ENTRIES,
-                    fill.count(),
+                    fill.acknowledged(),
                     fillMillis,
                     snapshot,
                     perSecond,
@@ -82,7 +82,7 @@ class LaggingFollowerIT extends ThreeNodeFixture {
                 assertThat(gap).as("sends continue at the leader").isLessThanOrEqualTo(2_000);
             }
         }
-        assertThat(fill.drainAndCheck(cluster, List.of(leader, down), 8)).isEmpty();
+        assertThat(fill.drainAndCheck(List.of(leader, down), 8)).isEmpty();
     }
 
     private static long index(NodeProcess node, String key) throws InterruptedException {

@@ -29,9 +29,9 @@ class CommentApiWalkthroughIT extends ThreeNodeFixture {
     Stream<DynamicTest> threeNodesStartedAtOnce() {
         cluster.startAll();
         return Stream.of(
-                dynamicTest("form a cluster", () -> assertClusterFormed()),
-                dynamicTest("respond to the curl commands byte for byte", () -> assertCurlResponses()),
-                dynamicTest("preserve order across nodes", () -> assertOrderPreserved()));
+                dynamicTest("form a cluster", this::assertClusterFormed),
+                dynamicTest("respond to the curl commands byte for byte", this::assertCurlResponses),
+                dynamicTest("preserve order across nodes", this::assertOrderPreserved));
     }
 
     private void assertClusterFormed() {

@@ -8,6 +8,7 @@ import io.raftqueue.system.harness.Launch;
 import io.raftqueue.system.harness.NodeProcess;
 import io.raftqueue.system.harness.ProcessCluster;
 import io.raftqueue.system.harness.ProcessFixture;
+import io.raftqueue.system.traffic.ClientThreads;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.channels.SocketChannel;
@@ -16,7 +17,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -36,10 +37,9 @@ class FewDescriptorsIT extends ProcessFixture {
         NodeProcess node = processes.startSingleNode(
                 Launch.plain().through("sh", "-c", "ulimit -n " + DESCRIPTORS + " && exec \"$0\" \"$@\""));
         node.send("before");
-        var stopped = new AtomicBoolean();
-        var peak = new ArrayList<Long>();
-        var counting = new Thread(() -> count(Path.of("/proc", Long.toString(node.pid()), "fd"), stopped, peak));
-        counting.start();
+        var peak = new AtomicLong();
+        ClientThreads counting = processes.register(new ClientThreads());
+        counting.repeat("counter", 0, () -> peak.accumulateAndGet(descriptors(node), Math::max));
 
         long start = System.nanoTime();
         List<SocketChannel> idle = new ArrayList<>();
@@ -58,27 +58,20 @@ class FewDescriptorsIT extends ProcessFixture {
                     "%d idle connections and a send after %d ms%n",
                     IDLE_CONNECTIONS, TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start));
         } finally {
-            stopped.set(true);
-            counting.join();
+            counting.stop();
             for (SocketChannel client : idle) {
                 client.close();
             }
         }
 
-        System.out.println("peak open files: " + peak.get(0));
-        assertThat(peak).singleElement().matches(open -> open > DESCRIPTORS / 4 && open <= MAX_OPEN);
+        System.out.println("peak open files: " + peak);
+        assertThat(peak.get()).isGreaterThan(DESCRIPTORS / 4).isLessThanOrEqualTo(MAX_OPEN);
         assertThat(node.warnings()).isEmpty();
     }
 
-    private static void count(Path descriptors, AtomicBoolean stopped, List<Long> peak) {
-        long found = 0;
-        while (!stopped.get()) {
-            try (Stream<Path> open = Files.list(descriptors)) {
-                found = Math.max(found, open.count());
-            } catch (IOException e) {
-                throw new IllegalStateException("the node has exited", e);
-            }
+    private static long descriptors(NodeProcess node) throws IOException {
+        try (Stream<Path> open = Files.list(Path.of("/proc", Long.toString(node.pid()), "fd"))) {
+            return open.count();
         }
-        peak.add(found);
     }
 }

@@ -65,7 +65,7 @@ class LoadIT extends ThreeNodeFixture {
     void newMemberCatchesUpUnderLoadWithoutFailedSends() throws Exception {
         cluster.startAll();
         try (Load filling = Load.on(cluster, List.of(0, 1, 2), 12, 0)) {
-            eventually().until(() -> filling.count() >= BACKLOG);
+            eventually().until(() -> filling.acknowledged() >= BACKLOG);
         }
         NodeProcess joiner = processes.startNode("node04", "").awaitLine("node04 waits .*");
 

@@ -8,9 +8,9 @@ import io.raftqueue.server.client.NodeClient.Response;
 import io.raftqueue.system.harness.NodeProcess;
 import io.raftqueue.system.harness.NodeSpec;
 import io.raftqueue.system.harness.ThreeNodeFixture;
+import io.raftqueue.system.traffic.ClientThreads;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -19,6 +19,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -31,37 +32,11 @@ class BackupIT extends ThreeNodeFixture {
 
     private final NavigableMap<Long, String> acknowledged = new ConcurrentSkipListMap<>();
     private final Set<Long> taken = ConcurrentHashMap.newKeySet();
-    private volatile boolean stopped;
 
-    private void send(NodeProcess node, int sender) {
-        long due = System.nanoTime();
-        for (int i = 0; !stopped; i++) {
-            String message = sender + "-" + i;
-            try {
-                Response response = node.post(ORDERS + "/messages", message);
-                if (response.status() == 201) {
-                    acknowledged.put(response.json().path("id").asLong(), message);
-                }
-                due += TimeUnit.SECONDS.toNanos(SENDERS) / PER_SECOND;
-                TimeUnit.NANOSECONDS.sleep(due - System.nanoTime());
-            } catch (IOException e) {
-                throw new java.io.UncheckedIOException(e);
-            } catch (InterruptedException e) {
-                return;
-            }
-        }
-    }
-
-    private void take(NodeProcess node) {
-        try {
-            while (!stopped) {
-                for (long id : receive(node, 20).keySet()) {
-                    taken.add(id);
-                }
-                TimeUnit.MILLISECONDS.sleep(50);
-            }
-        } catch (IOException | InterruptedException e) {
-            throw new IllegalStateException(e);
+    private void send(NodeProcess node, String message) throws IOException, InterruptedException {
+        Response response = node.post(ORDERS + "/messages", message);
+        if (response.status() == 201) {
+            acknowledged.put(response.json().path("id").asLong(), message);
         }
     }
 
@@ -77,23 +52,22 @@ class BackupIT extends ThreeNodeFixture {
     @Test
     void restoresMessagesAcknowledgedBeforeBackupInOrder() throws Exception {
         cluster.startAll();
-        List<Thread> clients = new ArrayList<>();
+        ClientThreads clients = processes.register(new ClientThreads());
+        var numbers = new AtomicLong();
+        long periodNanos = TimeUnit.SECONDS.toNanos(SENDERS) / PER_SECOND;
         for (int i = 0; i < SENDERS; i++) {
-            int sender = i;
-            clients.add(new Thread(() -> send(cluster.node(sender % 3), sender)));
+            NodeProcess node = cluster.node(i % 3);
+            clients.repeatEvery("sender" + i, periodNanos, () -> send(node, "order " + numbers.incrementAndGet()));
         }
-        clients.add(new Thread(() -> take(cluster.node(1))));
-        clients.forEach(Thread::start);
+        clients.repeat(
+                "taker", 50, () -> taken.addAll(receive(cluster.node(1), 20).keySet()));
         eventually().until(() -> acknowledged.size() > 3_000);
 
         Map<Long, String> before = Map.copyOf(acknowledged);
         processes.run("backup shop.backup --server=" + cluster.httpAddress(2));
         int during = acknowledged.size();
         eventually().until(() -> acknowledged.size() > during + 500);
-        stopped = true;
-        for (Thread client : clients) {
-            client.join();
-        }
+        clients.stop();
 
         processes.run("restore shop.backup restored");
         List<NodeSpec> members =

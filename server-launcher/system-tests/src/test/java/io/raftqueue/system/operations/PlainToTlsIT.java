@@ -8,6 +8,7 @@ import io.raftqueue.server.client.ClientCredentials;
 import io.raftqueue.server.client.NodeClient;
 import io.raftqueue.system.harness.NodeProcess;
 import io.raftqueue.system.harness.ThreeNodeFixture;
+import io.raftqueue.system.traffic.ClientThreads;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -35,8 +36,6 @@ class PlainToTlsIT extends ThreeNodeFixture {
 
     private final AtomicInteger numbers = new AtomicInteger();
     private final Set<Integer> stored = new ConcurrentSkipListSet<>();
-    private final List<String> failures = Collections.synchronizedList(new ArrayList<>());
-    private volatile boolean done;
 
     @Test
     void noSendFailsAndAllNodesAgree() throws Exception {
@@ -49,26 +48,18 @@ class PlainToTlsIT extends ThreeNodeFixture {
         var secure = new NodeClient(
                 Duration.ofSeconds(10),
                 new ClientCredentials(processes.directory().resolve("certs/ca.pem"), token));
-        List<Thread> senders = IntStream.range(0, SENDERS)
-                .mapToObj(i -> new Thread(() -> send(i), "sender" + i))
-                .toList();
-        senders.forEach(Thread::start);
-        try {
-            restartAll("-tls=certs -access=access.txt -tls-mode=prefer");
-            client.set(secure);
-            restartAll("-tls=certs -access=access.txt");
-            assertStatus(400, plain.post(cluster.node(0).http(), "/queues/orders/messages", "0"));
-            restartAll("-tls=certs -access=access.txt -tls-mode=prefer");
-            client.set(plain);
-            restartAll("");
-        } finally {
-            done = true;
-            for (Thread sender : senders) {
-                sender.join();
-            }
-        }
+        ClientThreads senders = processes.register(new ClientThreads());
+        IntStream.range(0, SENDERS).forEach(i -> senders.repeat("sender" + i, 0, () -> send(i)));
 
-        assertThat(failures).isEmpty();
+        restartAll("-tls=certs -access=access.txt -tls-mode=prefer");
+        client.set(secure);
+        restartAll("-tls=certs -access=access.txt");
+        assertStatus(400, plain.post(cluster.node(0).http(), "/queues/orders/messages", "0"));
+        restartAll("-tls=certs -access=access.txt -tls-mode=prefer");
+        client.set(plain);
+        restartAll("");
+        senders.stop();
+
         eventually("equal state")
                 .until(
                         cluster::stats,
@@ -96,33 +87,26 @@ class PlainToTlsIT extends ThreeNodeFixture {
     }
 
     /** Like a client that knows all nodes, retries on the next node with the same idempotency key. */
-    private void send(int sender) {
-        try {
-            while (!done) {
-                int number = numbers.incrementAndGet();
-                long end = System.nanoTime() + NodeProcess.TIMEOUT.toNanos();
-                String result = "none";
-                for (int node = sender; !result.startsWith("201"); node++) {
-                    try {
-                        NodeClient.Response response = client.get()
-                                .post(
-                                        cluster.node(node % NODES).http(),
-                                        "/queues/orders/messages:batch",
-                                        "{\"messages\":[{\"payload\":%d,\"key\":\"%d\"}]}".formatted(number, number));
-                        result = response.status() + " " + response.body();
-                    } catch (IOException e) {
-                        result = NodeClient.reason(e);
-                    }
-                    if (System.nanoTime() - end > 0) {
-                        failures.add(number + ": " + result);
-                        return;
-                    }
-                }
-                stored.add(number);
+    private void send(int sender) throws InterruptedException {
+        int number = numbers.incrementAndGet();
+        long end = System.nanoTime() + NodeProcess.TIMEOUT.toNanos();
+        String result = "none";
+        for (int node = sender; !result.startsWith("201"); node++) {
+            try {
+                NodeClient.Response response = client.get()
+                        .post(
+                                cluster.node(node % NODES).http(),
+                                "/queues/orders/messages:batch",
+                                "{\"messages\":[{\"payload\":%d,\"key\":\"%d\"}]}".formatted(number, number));
+                result = response.status() + " " + response.body();
+            } catch (IOException e) {
+                result = NodeClient.reason(e);
             }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+            assertThat(end - System.nanoTime())
+                    .as("time left for %d: %s", number, result)
+                    .isNotNegative();
         }
+        stored.add(number);
     }
 
     private List<Integer> drain() throws Exception {

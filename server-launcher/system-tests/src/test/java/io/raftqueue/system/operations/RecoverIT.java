@@ -8,6 +8,7 @@ import io.raftqueue.server.client.NodeClient.Response;
 import io.raftqueue.system.harness.NodeProcess;
 import io.raftqueue.system.harness.Processes;
 import io.raftqueue.system.harness.ThreeNodeFixture;
+import io.raftqueue.system.traffic.ClientThreads;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,7 +17,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListSet;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -26,35 +26,19 @@ class RecoverIT extends ThreeNodeFixture {
     private static final int SURVIVOR = 2;
     private static final int SENDERS = 4;
 
+    private final ClientThreads senders = processes.register(new ClientThreads());
+
     /** All message ids ever assigned. */
     private final Set<Long> assignedIds = new ConcurrentSkipListSet<>();
 
-    private volatile boolean sending = true;
-
-    private List<Thread> load() {
-        return IntStream.range(0, SENDERS)
-                .mapToObj(sender -> {
-                    var thread = new Thread(() -> send(sender));
-                    thread.start();
-                    return thread;
-                })
-                .toList();
-    }
-
-    private void send(int sender) {
-        for (int i = 0; sending; i++) {
-            try {
-                Response response =
-                        cluster.node(sender % 3).post("/queues/orders/messages", "order " + sender + "-" + i);
-                if (response.status() == 201) {
-                    assignedIds.add(response.json().path("id").asLong());
-                }
-            } catch (IOException e) {
-                return; // the node is down
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-                return;
+    private void send(NodeProcess node) throws InterruptedException {
+        try {
+            Response response = node.post("/queues/orders/messages", "order");
+            if (response.status() == 201) {
+                assignedIds.add(response.json().path("id").asLong());
             }
+        } catch (IOException down) {
+            senders.pause(100);
         }
     }
 
@@ -70,7 +54,10 @@ class RecoverIT extends ThreeNodeFixture {
     @Test
     void survivorServesAllItsDataAndOthersRejoinEmpty() throws Exception {
         cluster.useFixedMembers().startAll();
-        List<Thread> senders = load();
+        for (int i = 0; i < SENDERS; i++) {
+            NodeProcess node = cluster.node(i % 3);
+            senders.repeat("sender" + i, 0, () -> send(node));
+        }
         eventually().until(() -> assignedIds.size() > 1_000);
         NodeProcess early = processes.start("recover " + cluster.directory(SURVIVOR) + " --yes");
         assertThat(early.awaitExit()).isEqualTo(1);
@@ -81,11 +68,9 @@ class RecoverIT extends ThreeNodeFixture {
         Path kept = cluster.directory(1).resolveSibling("kept");
         Files.move(cluster.directory(1), kept);
         Processes.delete(cluster.directory(0));
-        sending = false;
+
         cluster.node(SURVIVOR).kill();
-        for (Thread item : senders) {
-            item.join();
-        }
+        senders.stop();
         List<Long> held = exported(cluster.directory(SURVIVOR));
         assertThat(held).hasSizeGreaterThan(900);
 

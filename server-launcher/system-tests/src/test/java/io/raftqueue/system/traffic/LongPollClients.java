@@ -16,8 +16,6 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Matcher;
@@ -68,10 +66,9 @@ public final class LongPollClients implements Closeable {
     private final ConcurrentLinkedQueue<String> errors = new ConcurrentLinkedQueue<>();
     private final AtomicIntegerArray stops = new AtomicIntegerArray(3);
     private final AtomicIntegerArray served = new AtomicIntegerArray(3);
-    private final CountDownLatch stopSending = new CountDownLatch(1);
-    private final CountDownLatch stopTaking = new CountDownLatch(1);
-    private final List<Thread> senders = new ArrayList<>();
-    private final List<Thread> takers = new ArrayList<>();
+    private final ClientThreads senders = new ClientThreads();
+    private final ClientThreads takers = new ClientThreads();
+    private final List<HttpConnection> connections = new ArrayList<>();
     private volatile boolean quiet;
 
     private LongPollClients(ProcessCluster cluster, long seed) {
@@ -83,58 +80,33 @@ public final class LongPollClients implements Closeable {
         var clients = new LongPollClients(cluster, seed);
         for (int node = 0; node < 3; node++) {
             for (int i = 0; i < SENDERS; i++) {
-                clients.senders.add(clients.new Client(node, i, clients.stopSending).start(Client::send));
+                clients.senders.repeat("sender", SEND_PERIOD_MILLIS, clients.new Client(node, i)::send);
             }
             for (int i = 0; i < TAKERS; i++) {
-                clients.takers.add(clients.new Client(node, SENDERS + i, clients.stopTaking).start(Client::take));
+                clients.takers.repeat("taker", 0, clients.new Client(node, SENDERS + i)::take);
             }
         }
         return clients;
-    }
-
-    private interface Step {
-        void run(Client client) throws IOException, InterruptedException;
     }
 
     /** One connection to one node, used for sequential calls. */
     private final class Client {
         private final int node;
         private final Random random;
-        private final CountDownLatch stop;
+
         private final HttpConnection connection;
         private int stopsSeen;
 
-        Client(int node, int number, CountDownLatch stop) {
+        Client(int node, int number) {
             this.node = node;
             this.random = new Random(seed + 100L * node + number);
-            this.stop = stop;
+
             this.connection = new HttpConnection(cluster.httpAddress(node));
-        }
-
-        Thread start(Step step) {
-            var thread = new Thread(() -> repeat(step), "client of " + ProcessCluster.id(node));
-            thread.start();
-            return thread;
-        }
-
-        private void repeat(Step step) {
-            try (connection) {
-                while (stop.getCount() > 0) {
-                    step.run(this);
-                }
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-            } catch (IOException | RuntimeException e) {
-                errors.add("a client of " + ProcessCluster.id(node) + " failed: " + e);
-            }
-        }
-
-        private void pause(long millis) throws InterruptedException {
-            stop.await(millis, TimeUnit.MILLISECONDS);
+            connections.add(connection);
         }
 
         void send() throws InterruptedException {
-            pause(SEND_PERIOD_MILLIS);
+
             if (quiet) {
                 return;
             }
@@ -142,7 +114,7 @@ public final class LongPollClients implements Closeable {
             var call = new Call(node, "POST /send", System.nanoTime());
             Response response = execute(call, ProcessCluster.comment(Long.toString(number)));
             if (response == null) {
-                pause(PAUSE_MILLIS);
+                Thread.sleep(PAUSE_MILLIS);
             } else if (response.status() == 201) {
                 served.incrementAndGet(node);
                 synchronized (history) {
@@ -159,7 +131,7 @@ public final class LongPollClients implements Closeable {
             Response response = execute(call, "");
             takesInFlight.remove(call);
             if (response == null) {
-                pause(PAUSE_MILLIS);
+                Thread.sleep(PAUSE_MILLIS);
             } else if (response.status() == 200 || response.status() == 204) {
                 served.incrementAndGet(node);
                 recordTaken(call, response);
@@ -189,7 +161,7 @@ public final class LongPollClients implements Closeable {
             if (response.status() != 503 || !response.body().contains("\"urn:raftqueue:not-applied:")) {
                 errors.add(call + " returned " + response);
             }
-            pause(PAUSE_MILLIS);
+            Thread.sleep(PAUSE_MILLIS);
         }
     }
 
@@ -244,10 +216,11 @@ public final class LongPollClients implements Closeable {
 
     /** Stops the clients, drains the queue and returns the violations found. */
     public List<String> drainAndCheck(int node) throws IOException, InterruptedException {
-        stopSending.countDown();
-        join(senders);
-        stopTaking.countDown();
-        join(takers);
+        senders.stop();
+        takers.stop();
+        for (HttpConnection connection : connections) {
+            connection.close();
+        }
         try (var connection = new HttpConnection(cluster.httpAddress(node))) {
             Response response;
             do {
@@ -264,16 +237,10 @@ public final class LongPollClients implements Closeable {
         return violations;
     }
 
-    private static void join(List<Thread> threads) throws InterruptedException {
-        for (Thread thread : threads) {
-            thread.join();
-        }
-    }
-
     /** Stops the clients without waiting for them, because their nodes are gone. */
     @Override
     public void close() {
-        stopSending.countDown();
-        stopTaking.countDown();
+        senders.close();
+        takers.close();
     }
 }

@@ -1,4 +1,4 @@
-package io.raftqueue.benchmark.server;
+package io.raftqueue.system.traffic;
 
 import java.io.EOFException;
 import java.io.IOException;
@@ -12,38 +12,51 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/** Sends a GET on a connection of its own. The JDK's client visits all connections for each event, and is too slow for 10,000. */
-final class LongPolls {
+/** Sends a request on a connection of its own. The JDK's client visits all connections for each event, and is too slow for 10,000. */
+public final class LongPoll {
     private static final int MAX_RESPONSE_BYTES = 1_024;
 
     private final AsynchronousSocketChannel channel;
     private final ByteBuffer buffer = ByteBuffer.allocate(MAX_RESPONSE_BYTES);
+    private final CompletableFuture<Void> written = new CompletableFuture<>();
     private final CompletableFuture<String> response = new CompletableFuture<>();
 
-    private LongPolls(AsynchronousSocketChannel channel) {
+    private LongPoll(AsynchronousSocketChannel channel) {
         this.channel = channel;
     }
 
-    /** Completes with the head and the body of a response whose body is a flat JSON object. */
-    static CompletableFuture<String> get(URI uri) {
+    /** Returns at once, and connects in the background. */
+    public static LongPoll start(String method, URI uri) {
+        String request = method + " " + uri.getRawPath() + "?" + uri.getRawQuery()
+                + " HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n\r\n";
         try {
-            var poll = new LongPolls(AsynchronousSocketChannel.open());
-            String request =
-                    "GET " + uri.getRawPath() + "?" + uri.getRawQuery() + " HTTP/1.1\r\nHost: localhost\r\n\r\n";
+            var poll = new LongPoll(AsynchronousSocketChannel.open());
             poll.channel.connect(
                     new InetSocketAddress(uri.getHost(), uri.getPort()),
                     null,
                     poll.then(connected -> poll.write(ByteBuffer.wrap(request.getBytes(StandardCharsets.UTF_8)))));
-            return poll.response.whenComplete((text, failure) -> poll.close());
+            return poll;
         } catch (IOException e) {
-            return CompletableFuture.failedFuture(e);
+            throw new UncheckedIOException(e);
         }
+    }
+
+    /** Waits until the request has been written. */
+    public LongPoll awaitSent() {
+        written.join();
+        return this;
+    }
+
+    /** Completes with the head and the body of a response whose body is a small JSON object, and closes the connection. */
+    public CompletableFuture<String> response() {
+        return response.whenComplete((text, failure) -> close());
     }
 
     private void write(ByteBuffer request) {
         if (request.hasRemaining()) {
-            channel.write(request, null, then(written -> write(request)));
+            channel.write(request, null, then(count -> write(request)));
         } else {
+            written.complete(null);
             read();
         }
     }
@@ -78,6 +91,7 @@ final class LongPolls {
 
             @Override
             public void failed(Throwable failure, Void none) {
+                written.completeExceptionally(failure);
                 response.completeExceptionally(failure);
             }
         };
