@@ -67,7 +67,11 @@ public final class InterleavedComparison {
         samples.computeIfAbsent(label, name -> new ArrayList<>()).add(new Pair(measured, baseline));
     }
 
-    public static <T> double median(List<T> all, ToDoubleFunction<T> metric) {
+    public static double median(List<Double> values) {
+        return median(values, Double::doubleValue);
+    }
+
+    private static <T> double median(List<T> all, ToDoubleFunction<T> metric) {
         return all.stream().mapToDouble(metric).sorted().toArray()[all.size() / 2];
     }
 }

@@ -1,5 +1,7 @@
 package io.raftqueue.benchmark.library;
 
+import static io.raftqueue.benchmark.InterleavedComparison.median;
+
 import io.raftqueue.benchmark.Load;
 import io.raftqueue.simulation.FreePorts;
 import java.nio.file.Path;
@@ -35,8 +37,7 @@ final class BacklogBenchmark {
     void ratesAgainstAnEmptyQueue() throws Exception {
         try (ClusterProcess empty = ClusterProcess.cluster(directory.resolve("empty"), FreePorts.of(3));
                 ClusterProcess full = ClusterProcess.cluster(directory.resolve("full"), FreePorts.of(3))) {
-            empty.readResponse();
-            full.readResponse();
+
             String send = "send " + COUNT + " " + WINDOW + " " + BYTES;
             String take = "take " + COUNT + " " + WINDOW;
             for (ClusterProcess cluster : List.of(empty, full)) { // JIT warm-up
@@ -85,9 +86,5 @@ final class BacklogBenchmark {
                     gap,
                     emptyGap);
         }
-    }
-
-    static double median(List<Double> values) {
-        return values.stream().sorted().toList().get(values.size() / 2);
     }
 }

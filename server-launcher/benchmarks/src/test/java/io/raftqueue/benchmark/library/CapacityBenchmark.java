@@ -26,7 +26,7 @@ final class CapacityBenchmark {
     @EnumSource
     void messagesThatFitIntoTheHeap(TrackedKind kind) throws IOException {
         try (var node = new ClusterProcess(directory, HEAP_MB, "node0=localhost:" + FreePorts.one())) {
-            node.readResponse();
+
             long held = Long.parseLong(node.request("capacity " + kind));
             assertThat(held).isPositive();
             System.out.printf(Locale.ROOT, "%d MB hold %,d messages: %s%n", HEAP_MB, held, kind);

@@ -6,9 +6,7 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.benchmark.Load;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.node.TestTransport;
-import java.io.BufferedReader;
-import java.io.InputStreamReader;
-import java.nio.charset.StandardCharsets;
+import io.raftqueue.system.harness.DrivenJvm;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -18,8 +16,8 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Runs the members {@code DIRECTORY id=host:port...} in this JVM through the public API. Reads one command per line and
- * responds with a line that starts with {@code "= "}.
+ * Runs the members {@code DIRECTORY id=host:port...} in this JVM through the public API. It executes the commands of a
+ * {@link ClusterProcess}.
  */
 final class ClusterMain {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -28,24 +26,10 @@ final class ClusterMain {
 
     public static void main(String[] args) throws Exception {
         ClusterMain cluster = new ClusterMain();
-        Path directory = Path.of(args[0]);
-        String[] startupArgs = Arrays.copyOfRange(args, 1, args.length);
-        cluster.start(directory, startupArgs);
-        respond("ready");
-        try (BufferedReader lines = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8))) {
-            String line = lines.readLine();
-            while (line != null && !line.equals("quit")) {
-                respond(cluster.execute(line.split(" ")));
-                line = lines.readLine();
-            }
-        }
-        cluster.nodes.forEach(RaftNode::close);
-        respond("closed");
-        System.exit(0);
-    }
-
-    private static void respond(String response) {
-        System.out.println("= " + response);
+        DrivenJvm.serve(() -> {
+            cluster.start(Path.of(args[0]), Arrays.copyOfRange(args, 1, args.length));
+            return request -> cluster.execute(request.split(" "));
+        });
     }
 
     private void start(Path directory, String[] startupArgs) throws InterruptedException {
@@ -63,6 +47,11 @@ final class ClusterMain {
 
     private String execute(String[] command) throws InterruptedException {
         return switch (command[0]) {
+            case "ready" -> "ready";
+            case "close" -> {
+                nodes.forEach(RaftNode::close);
+                yield "closed";
+            }
             case "fill" -> fill(Long.parseLong(command[1]), Integer.parseInt(command[2]), Integer.parseInt(command[3]));
             case "send" ->
                 send(

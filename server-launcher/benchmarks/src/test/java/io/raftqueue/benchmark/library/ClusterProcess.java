@@ -3,13 +3,12 @@ package io.raftqueue.benchmark.library;
 import io.raftqueue.benchmark.Load;
 import io.raftqueue.internal.node.TestTransport;
 import io.raftqueue.simulation.ChildJvm;
-import java.io.BufferedReader;
+import io.raftqueue.system.harness.DrivenJvm;
 import java.io.IOException;
-import java.io.PrintStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -20,19 +19,11 @@ final class ClusterProcess implements AutoCloseable {
     private static final String OPTIONS = System.getProperty("benchmark.jvm", "");
 
     private final Process process;
-    private final PrintStream to;
-    private final BufferedReader from;
-    private final String name;
+    private final DrivenJvm jvm;
 
-    /**
-     * @param startupArgs the arguments for {@link ClusterMain}
-     */
-    ClusterProcess(Path directory, String... startupArgs) throws IOException {
-        this(directory, 512, startupArgs);
-    }
-
+    /** Returns once the members in {@code startupArgs}, the arguments for {@link ClusterMain}, are ready. */
     ClusterProcess(Path directory, int heapMegabytes, String... startupArgs) throws IOException {
-        name = directory.getFileName().toString();
+        String name = directory.getFileName().toString();
         List<String> options = new ArrayList<>();
 
         options.add("-Xmx" + heapMegabytes + "m");
@@ -47,8 +38,8 @@ final class ClusterProcess implements AutoCloseable {
         process = new ProcessBuilder(command)
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
-        to = new PrintStream(process.getOutputStream(), true, StandardCharsets.UTF_8);
-        from = process.inputReader();
+        jvm = new DrivenJvm(name, process, Optional.empty());
+        jvm.ask("ready");
     }
 
     /** Starts a cluster with static membership and one node per port. */
@@ -57,28 +48,11 @@ final class ClusterProcess implements AutoCloseable {
         for (int i = 0; i < ports.size(); i++) {
             members.add("node" + i + "=localhost:" + ports.get(i));
         }
-        return new ClusterProcess(directory, members.toArray(String[]::new));
-    }
-
-    /** Waits for the response to the last command, or for {@code ready} after startup. */
-    String readResponse() throws IOException {
-        String line;
-        while ((line = from.readLine()) != null) {
-            if (line.startsWith("= ")) {
-                return line.substring(2);
-            }
-            System.out.println(name + ": " + line);
-        }
-        throw new IOException("the JVM of " + name + " has exited");
-    }
-
-    void sendCommand(String command) {
-        to.println(command);
+        return new ClusterProcess(directory, 512, members.toArray(String[]::new));
     }
 
     String request(String command) throws IOException {
-        sendCommand(command);
-        return readResponse();
+        return jvm.ask(command);
     }
 
     Load.Stats load(String command) throws IOException {
@@ -87,7 +61,7 @@ final class ClusterProcess implements AutoCloseable {
 
     /** Stops the process gracefully. */
     void stop() throws IOException {
-        request("quit");
+        request("close");
         close();
     }
 
@@ -98,7 +72,7 @@ final class ClusterProcess implements AutoCloseable {
 
     @Override
     public void close() {
-        process.destroy();
+        process.toHandle().destroy(); // Process.destroy() would close stdin, at whose end the JVM halts
         try {
             if (!process.waitFor(60, TimeUnit.SECONDS)) {
                 process.destroyForcibly();

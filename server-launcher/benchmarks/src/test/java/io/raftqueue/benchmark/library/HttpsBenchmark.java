@@ -1,16 +1,19 @@
 package io.raftqueue.benchmark.library;
 
+import static io.raftqueue.benchmark.InterleavedComparison.ROUNDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.benchmark.InterleavedComparison;
 import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.server.secrets.Trust;
 import io.raftqueue.simulation.TestAuthority;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.KeyStore;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -20,7 +23,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLContext;
-import javax.net.ssl.TrustManagerFactory;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -30,7 +32,6 @@ import org.junit.jupiter.api.io.TempDir;
 final class HttpsBenchmark {
     private static final byte[] PAYLOAD = "x".repeat(100).getBytes(StandardCharsets.US_ASCII);
     private static final int CONNECTIONS = 64;
-    private static final int ROUNDS = Integer.getInteger("benchmark.rounds", 5);
     private static final long WARM_UP_NANOS = TimeUnit.SECONDS.toNanos(Integer.getInteger("benchmark.warm", 15));
     private static final long NANOS = TimeUnit.SECONDS.toNanos(Integer.getInteger("benchmark.seconds", 5));
 
@@ -45,6 +46,7 @@ final class HttpsBenchmark {
     @Test
     void sendsWithHttpsAgainstSendsWithHttp() throws Exception {
         var authority = new TestAuthority("benchmark");
+        Path trusted = Files.writeString(directory.resolve("ca.pem"), TestAuthority.pem(authority.certificate));
         try (var plain = new ThreeNodes(directory.resolve("plain"));
                 var secure = new ThreeNodes(directory.resolve("secure"), authority);
                 var http = HttpAdapter.builder(plain.leader())
@@ -54,7 +56,7 @@ final class HttpsBenchmark {
                         .address("localhost:0")
                         .start()) {
             try (var plainClients = new HttpClients(http, null);
-                    var secureClients = new HttpClients(https, authority)) {
+                    var secureClients = new HttpClients(https, Trust.contextFor(trusted))) {
                 compare("64 connections", plainClients::send, secureClients::send);
             }
         }
@@ -71,7 +73,7 @@ final class HttpsBenchmark {
             System.out.printf(
                     Locale.ROOT, "%s: HTTP %7.0f/s, HTTPS %7.0f/s (%.2f x)%n", label, without, with, with / without);
         }
-        double median = ratios.stream().sorted().toList().get(ratios.size() / 2);
+        double median = InterleavedComparison.median(ratios);
         System.out.printf(Locale.ROOT, "%s: median ratio %.2f%n", label, median);
         assertThat(median).isPositive();
     }
@@ -86,26 +88,16 @@ final class HttpsBenchmark {
         private final ExecutorService threads = Executors.newFixedThreadPool(CONNECTIONS);
         private final List<Socket> sockets = new ArrayList<>();
 
-        HttpClients(HttpAdapter http, TestAuthority authority) throws Exception {
+        /** @param tls null for plain HTTP */
+        HttpClients(HttpAdapter http, SSLContext tls) throws Exception {
             int port = Integer.parseInt(http.address().substring(http.address().lastIndexOf(':') + 1));
             for (int i = 0; i < CONNECTIONS; i++) {
-                Socket socket = authority == null
+                Socket socket = tls == null
                         ? new Socket("localhost", port)
-                        : trusting(authority).getSocketFactory().createSocket("localhost", port);
+                        : tls.getSocketFactory().createSocket("localhost", port);
                 socket.setTcpNoDelay(true);
                 sockets.add(socket);
             }
-        }
-
-        private static SSLContext trusting(TestAuthority authority) throws Exception {
-            var trusted = KeyStore.getInstance(KeyStore.getDefaultType());
-            trusted.load(null, null);
-            trusted.setCertificateEntry("ca", authority.certificate);
-            var trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-            trust.init(trusted);
-            SSLContext context = SSLContext.getInstance("TLS");
-            context.init(null, trust.getTrustManagers(), null);
-            return context;
         }
 
         double send(long nanos) throws Exception {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.benchmark.Load;
 import io.raftqueue.simulation.FreePorts;
+import io.raftqueue.system.harness.Processes;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,7 +37,7 @@ final class RestartBenchmark {
         List<Integer> ports = FreePorts.of(NODES);
         ClusterProcess cluster = ClusterProcess.cluster(directory, ports);
         try {
-            cluster.readResponse();
+
             Load.Stats filled = cluster.load("fill " + MESSAGES + " " + BATCH + " " + BYTES);
             System.out.printf(
                     Locale.ROOT,
@@ -48,13 +49,13 @@ final class RestartBenchmark {
                     filled.perSecond() * BATCH,
                     filled,
                     cluster.request("heap"),
-                    SpaceBenchmark.sizeOf(directory.resolve("node0")) / 1_000_000);
+                    Processes.sizeOf(directory.resolve("node0")) / 1_000_000);
             for (int round = 0; round < ROUNDS; round++) {
                 cluster.kill();
                 boolean cold = dropPageCache();
                 long startNanos = System.nanoTime();
                 cluster = ClusterProcess.cluster(directory, ports);
-                cluster.readResponse();
+
                 double ready = secondsSince(startNanos);
                 assertThat(cluster.request("first " + BYTES)).isEqualTo(Integer.toString(BYTES));
                 System.out.printf(

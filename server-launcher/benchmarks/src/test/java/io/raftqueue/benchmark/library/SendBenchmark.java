@@ -1,8 +1,10 @@
 package io.raftqueue.benchmark.library;
 
+import static io.raftqueue.benchmark.InterleavedComparison.ROUNDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.RaftQueue;
+import io.raftqueue.benchmark.InterleavedComparison;
 import io.raftqueue.benchmark.Load;
 import io.raftqueue.codec.PayloadCodec;
 import java.nio.file.Path;
@@ -26,7 +28,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("benchmark")
 final class SendBenchmark {
     private static final byte[] PAYLOAD = new byte[100];
-    private static final int ROUNDS = Integer.getInteger("benchmark.rounds", 5);
 
     @TempDir
     Path directory;
@@ -58,7 +59,7 @@ final class SendBenchmark {
                             onLeader / baseline,
                             onFollower);
                 }
-                double median = ratios.stream().sorted().toList().get(ratios.size() / 2);
+                double median = InterleavedComparison.median(ratios);
                 System.out.printf(Locale.ROOT, "in flight %3d: median ratio %.2f%n", window, median);
             }
             assertThat(leader.size()).isPositive();

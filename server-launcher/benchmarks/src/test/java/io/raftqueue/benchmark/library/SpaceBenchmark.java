@@ -4,15 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.simulation.FreePorts;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
+import io.raftqueue.system.harness.Processes;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.LongStream;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -36,7 +32,7 @@ final class SpaceBenchmark {
     @Test
     void diskUsage() throws Exception {
         try (ClusterProcess cluster = ClusterProcess.cluster(directory, FreePorts.of(3))) {
-            cluster.readResponse();
+
             report("new", directories());
             cluster.load("send 1 1 100 old");
             cluster.load("take 1 1 old");
@@ -75,29 +71,8 @@ final class SpaceBenchmark {
 
     private List<Long> directories() {
         return LongStream.range(0, 3)
-                .map(node -> sizeOf(directory.resolve("node" + node)))
+                .map(node -> Processes.sizeOf(directory.resolve("node" + node)))
                 .boxed()
                 .toList();
-    }
-
-    /** Returns the total size of all files, in bytes. */
-    static long sizeOf(Path directory) {
-        try (Stream<Path> files = Files.walk(directory)) {
-            return files.filter(Files::isRegularFile)
-                    .mapToLong(SpaceBenchmark::length)
-                    .sum();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-    }
-
-    private static long length(Path file) {
-        try {
-            return Files.size(file);
-        } catch (NoSuchFileException deleted) {
-            return 0;
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
     }
 }

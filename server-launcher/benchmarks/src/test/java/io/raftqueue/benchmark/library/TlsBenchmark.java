@@ -1,5 +1,8 @@
 package io.raftqueue.benchmark.library;
 
+import static io.raftqueue.benchmark.InterleavedComparison.ROUNDS;
+import static io.raftqueue.benchmark.InterleavedComparison.median;
+
 import com.sun.management.OperatingSystemMXBean;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.benchmark.Load;
@@ -17,7 +20,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Compares sends with and without TLS between members, alternating between two three-node clusters in this JVM. */
 @Tag("benchmark")
 final class TlsBenchmark {
-    private static final int ROUNDS = Integer.getInteger("benchmark.rounds", 5);
     private static final int WINDOW = 64;
 
     @TempDir
@@ -52,10 +54,6 @@ final class TlsBenchmark {
                         median(costs));
             }
         }
-    }
-
-    private static double median(List<Double> values) {
-        return values.stream().sorted().toList().get(values.size() / 2);
     }
 
     /** Returns the process CPU time, which is less sensitive to machine load than the rates. */

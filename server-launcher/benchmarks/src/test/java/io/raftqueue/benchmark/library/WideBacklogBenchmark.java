@@ -87,18 +87,10 @@ final class WideBacklogBenchmark {
 
     private void run(Shape shape) throws IOException, InterruptedException {
         for (String phase : List.of("fill", "drain")) {
+            List<String> options = List.of(
+                    "-Xmx" + HEAP_MB + "m", "-XX:+UseSerialGC", "-XX:+ExitOnOutOfMemoryError", "-Dwide.scale=" + SCALE);
             Process node = new ProcessBuilder(
-                            ChildJvm.JAVA,
-                            "-Xmx" + HEAP_MB + "m",
-                            "-XX:+UseSerialGC",
-                            "-XX:+ExitOnOutOfMemoryError",
-                            "-Dwide.scale=" + SCALE,
-                            "-cp",
-                            System.getProperty("java.class.path"),
-                            Child.class.getName(),
-                            directory.toString(),
-                            shape.name(),
-                            phase)
+                            ChildJvm.command(options, Child.class, directory.toString(), shape.name(), phase))
                     .redirectErrorStream(true)
                     .start();
             try {

@@ -10,6 +10,8 @@ import io.raftqueue.benchmark.server.BestPeerTable.Row;
 import io.raftqueue.released.Releases;
 import io.raftqueue.simulation.Postgres;
 import io.raftqueue.system.faults.FaultyDisk;
+import io.raftqueue.system.harness.DrivenJvm;
+import io.raftqueue.system.harness.ProcessGroup;
 import io.raftqueue.system.harness.ReleasedJars;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -81,7 +83,7 @@ final class BesideJobsIT {
             Path jar = name.equals(OURS) ? LoadJvm.shippedJar() : releasedJar;
             try (var cluster =
                     new EmbeddedCluster(Files.createTempDirectory(directory, name), jar, disk.environment())) {
-                LoadJvm follower = cluster.firstWith(Role.FOLLOWER);
+                DrivenJvm follower = cluster.firstWith(Role.FOLLOWER);
                 measure(name, new Application(follower, disk, cluster.pids()));
                 EmbeddedCluster.assertStillHas(follower, Role.FOLLOWER);
             }
@@ -106,7 +108,7 @@ final class BesideJobsIT {
         FaultyDisk disk = FaultyDisk.below(home, home).slowFsync(FSYNC_DELAY);
         try (var postgres = new Postgres(home, disk.environment(), EmbeddedDbScheduler.POSTGRES_OPTIONS);
                 var group = new ProcessGroup(directory)) {
-            var jvm = new LoadJvm(
+            var jvm = LoadJvm.start(
                     group, DB_SCHEDULER, LoadJvm.shippedJar(), List.of(), EmbeddedDbScheduler.class, postgres.url());
             measure(DB_SCHEDULER, new Application(jvm, disk, List.of(jvm.pid(), postgres.pid())));
         }
@@ -133,7 +135,7 @@ final class BesideJobsIT {
     private record Phase(long jobs, long nanos, long p50Nanos, long p99Nanos, long cpuNanos, long allocatedBytes) {}
 
     /** @param pids the processes whose CPU time counts, with that of their running children */
-    private record Application(LoadJvm jvm, FaultyDisk disk, List<Long> pids) {
+    private record Application(DrivenJvm jvm, FaultyDisk disk, List<Long> pids) {
         /** @param length in units of {@code -Dbenchmark.millis} */
         Phase run(int perSecond, int length) throws IOException {
             long allocatedBefore = allocatedBytes(); // comes first, because it waits for a new JVM to start

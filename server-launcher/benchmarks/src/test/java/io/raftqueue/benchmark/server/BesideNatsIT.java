@@ -4,7 +4,6 @@ import io.raftqueue.benchmark.server.BrokerClient.Handlers;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -34,7 +33,7 @@ final class BesideNatsIT {
     void sendsAndWorkers() throws Exception {
         try (var nats = new NatsCluster(directory.resolve("nats"), System.getProperty("nats.server", "nats-server"));
                 var theirs = new Workloads(nats.leaderPort(), NatsClient::new);
-                var cluster = new ShippedCluster(directory.resolve("ours"), Map.of("JAVA_TOOL_OPTIONS", "-Xmx256m"));
+                var cluster = new ShippedCluster(directory.resolve("ours"), ShippedCluster.SMALL_HEAP);
                 var ours = new Workloads(cluster.leader().port(), RaftQueueBrokerClient::new)) {
             Case.compare(CASES, ours, "NATS " + nats.version(), theirs);
         }

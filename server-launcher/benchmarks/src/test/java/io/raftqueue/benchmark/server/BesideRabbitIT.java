@@ -194,7 +194,7 @@ final class BesideRabbitIT {
 
     private void compare(List<Case> cases, Map<String, String> disk) throws Exception {
         Map<String, String> environment = new HashMap<>(disk);
-        environment.put("JAVA_TOOL_OPTIONS", "-Xmx256m");
+        environment.putAll(ShippedCluster.SMALL_HEAP);
         try (var rabbit = startRabbit(disk);
                 var theirs = rabbit == null ? null : new Workloads(rabbit.leaderPort(), RabbitClient::new);
                 var cluster = new ShippedCluster(directory.resolve("ours"), environment);

@@ -12,6 +12,7 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.released.Releases;
 import io.raftqueue.system.harness.Launch;
 import io.raftqueue.system.harness.NodeProcess;
+import io.raftqueue.system.harness.NodeSpec;
 import io.raftqueue.system.harness.ProcessCluster;
 import io.raftqueue.system.harness.Processes;
 import io.raftqueue.system.harness.ReleasedJars;
@@ -66,6 +67,16 @@ class BesideReleaseIT {
             return List.of(ofCurrent.call(), first);
         }
         return List.of(ofCurrent.call(), ofRelease.call());
+    }
+
+    /** Returns a round that takes one sample of each build, and begins with the other build each time. */
+    private InterleavedComparison.Round alternating(
+            String label, Callable<Double> ofCurrent, Callable<Double> ofRelease) {
+        return comparison -> {
+            releaseFirst = !releaseFirst;
+            List<Double> samples = inTurn(ofCurrent, ofRelease);
+            comparison.addSample(label, samples.get(0), samples.get(1));
+        };
     }
 
     private void compareRates(String where, IntToDoubleFunction ofCurrent, IntToDoubleFunction ofRelease)
@@ -171,12 +182,9 @@ class BesideReleaseIT {
                 var releasedLoader = loaderOf(released);
                 var ofCurrent = startEmbedded(currentLoader);
                 var ofRelease = startEmbedded(releasedLoader)) {
-            InterleavedComparison.Round round = comparison -> {
-                releaseFirst = !releaseFirst;
-                List<Double> rates = inTurn(() -> (Double) ((Callable<?>) ofCurrent).call(), () ->
-                        (Double) ((Callable<?>) ofRelease).call());
-                comparison.addSample("embedded, 8 handlers, messages/s", rates.get(0), rates.get(1));
-            };
+            InterleavedComparison.Round round = alternating(
+                    "embedded, 8 handlers, messages/s", () -> (Double) ((Callable<?>) ofCurrent).call(), () ->
+                            (Double) ((Callable<?>) ofRelease).call());
             InterleavedComparison.warmUp(round);
             InterleavedComparison.compareWith(RELEASE, round);
         }
@@ -235,11 +243,12 @@ class BesideReleaseIT {
 
     @Test
     void failover() throws Exception {
-        onBothClusters((ofCurrent, ofRelease) -> InterleavedComparison.compareWith(RELEASE, comparison -> {
-            releaseFirst = !releaseFirst;
-            List<Double> millis = inTurn(() -> failoverMillis(ofCurrent), () -> failoverMillis(ofRelease));
-            comparison.addSample("kill -9 of the leader to a send, ms", millis.get(0), millis.get(1));
-        }));
+        onBothClusters((ofCurrent, ofRelease) -> InterleavedComparison.compareWith(
+                RELEASE,
+                alternating(
+                        "kill -9 of the leader to a send, ms",
+                        () -> failoverMillis(ofCurrent),
+                        () -> failoverMillis(ofRelease))));
     }
 
     /** Embeds a node, sends and takes a message, and then idles. */
@@ -266,17 +275,12 @@ class BesideReleaseIT {
         try (NodeProcess node = NodeProcess.start(directory, commandLine, launch)) {
             node.awaitLine(lastLine);
             double millis = (System.nanoTime() - start) / 1e6;
-            String resident = Files.readAllLines(Path.of("/proc/" + node.pid() + "/status")).stream()
-                    .filter(line -> line.startsWith("VmRSS:"))
-                    .findFirst()
-                    .orElseThrow();
-            return new Start(millis, Double.parseDouble(resident.replaceAll("\\D", "")));
+            return new Start(millis, (double) node.procStatus("VmRSS"));
         }
     }
 
     private Start startServer(Path jar) throws Exception {
-        String flags = "-leader -id=node01 -raddr=localhost:%d -haddr=localhost:%d"
-                .formatted(processes.freePort(), processes.freePort());
+        String flags = "-leader " + NodeSpec.onFreePorts("node01").flags();
         return start(flags, Launch.plain().running(jar), "node01 is leader .*");
     }
 
@@ -305,9 +309,7 @@ class BesideReleaseIT {
     /** A single server with a million messages of 400 bytes, which it has stored itself. */
     private final class FilledServer implements AutoCloseable {
         private final Path directory = Files.createTempDirectory(processes.directory(), "node");
-        private final int port = processes.freePort();
-        private final String flags =
-                "-leader -id=node01 -raddr=localhost:%d -haddr=localhost:%d".formatted(processes.freePort(), port);
+        private final NodeSpec spec = NodeSpec.onFreePorts("node01");
         private final Launch launch;
         private NodeProcess node;
 
@@ -330,11 +332,12 @@ class BesideReleaseIT {
         }
 
         private void start() {
-            node = NodeProcess.start(directory, flags, launch).awaitLeadership();
+            node = NodeProcess.start(directory, "-leader " + spec.flags(), launch)
+                    .awaitLeadership();
         }
 
         private RaftQueueClient connect() {
-            return RaftQueueClient.builder().to("http://localhost:" + port).open();
+            return RaftQueueClient.builder().to("http://" + spec.httpAddress()).open();
         }
 
         double restartMillis() throws InterruptedException {
@@ -364,12 +367,12 @@ class BesideReleaseIT {
                 var ofRelease = new FilledServer(released)) {
             ofCurrent.fill(queues, SendOptions.none().priority(priority));
             ofRelease.fill(queues, SendOptions.none().priority(priority));
-            InterleavedComparison.compareWith(RELEASE, comparison -> {
-                releaseFirst = !releaseFirst;
-                List<Double> millis = inTurn(ofCurrent::restartMillis, ofRelease::restartMillis);
-                comparison.addSample(
-                        "restart, " + queues + " queues, priority " + priority + ", ms", millis.get(0), millis.get(1));
-            });
+            InterleavedComparison.compareWith(
+                    RELEASE,
+                    alternating(
+                            "restart, " + queues + " queues, priority " + priority + ", ms",
+                            ofCurrent::restartMillis,
+                            ofRelease::restartMillis));
         }
     }
 }

@@ -1,6 +1,7 @@
 package io.raftqueue.benchmark.server;
 
-import io.raftqueue.benchmark.InterleavedComparison;
+import static io.raftqueue.benchmark.InterleavedComparison.median;
+
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.util.ArrayList;
@@ -66,10 +67,6 @@ final class BestPeerTable {
                 ratios.getMin(),
                 ratios.getMax(),
                 best);
-    }
-
-    private static double median(List<Double> values) {
-        return InterleavedComparison.median(values, Double::doubleValue);
     }
 
     private static String threeDigits(double value) {

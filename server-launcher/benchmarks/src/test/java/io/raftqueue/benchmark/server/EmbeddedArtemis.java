@@ -1,7 +1,10 @@
 package io.raftqueue.benchmark.server;
 
+import io.raftqueue.Worker;
+import io.raftqueue.system.harness.DrivenJvm;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.URL;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -65,7 +68,7 @@ final class EmbeddedArtemis implements EmbeddedQueue {
         configuration.setBrokerInstance(directory.toFile());
         broker.setConfiguration(configuration).start();
         if (configuration.getJournalType() != type) {
-            LoadJvm.halt(new IllegalStateException(
+            DrivenJvm.halt(new IllegalStateException(
                     "Artemis cannot use AIO here. Install libaio, or pass -Dbenchmark.journals=NIO,UNBUFFERED"));
         }
         blocking = ActiveMQClient.createServerLocator(URL)
@@ -80,7 +83,7 @@ final class EmbeddedArtemis implements EmbeddedQueue {
 
     /** The arguments are the data directory, the journal, and the duration of an fsync in nanoseconds. */
     public static void main(String[] arguments) throws Exception {
-        LoadJvm.serve(() -> new EmbeddedLoad(new EmbeddedArtemis(
+        DrivenJvm.serve(() -> new EmbeddedLoad(new EmbeddedArtemis(
                 Path.of(arguments[0]), Journal.valueOf(arguments[1]), Integer.parseInt(arguments[2]))));
     }
 
@@ -168,7 +171,7 @@ final class EmbeddedArtemis implements EmbeddedQueue {
         try {
             message.acknowledge();
         } catch (ActiveMQException e) {
-            LoadJvm.halt(e);
+            DrivenJvm.halt(e);
         }
     }
 

@@ -6,6 +6,8 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.Role;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.simulation.FreePorts;
+import io.raftqueue.system.harness.DrivenJvm;
+import io.raftqueue.system.harness.ProcessGroup;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -21,7 +23,7 @@ final class EmbeddedCluster implements AutoCloseable {
     private static final String ROLE_REQUEST = "role";
 
     private final ProcessGroup processes;
-    private final List<LoadJvm> members = new ArrayList<>();
+    private final List<DrivenJvm> members = new ArrayList<>();
 
     EmbeddedCluster(Path directory, Path jar, Map<String, String> environment) throws IOException {
         processes = new ProcessGroup(directory, environment);
@@ -31,16 +33,16 @@ final class EmbeddedCluster implements AutoCloseable {
                 .collect(Collectors.joining(","));
         for (int i = 0; i < SIZE; i++) {
             members.add(
-                    new LoadJvm(processes, "node" + i, jar, List.of(), EmbeddedCluster.class, "node" + i, addresses));
+                    LoadJvm.start(processes, "node" + i, jar, List.of(), EmbeddedCluster.class, "node" + i, addresses));
         }
     }
 
     /** Runs one member. The arguments are its id, which also names its directory, and the list of members. */
     public static void main(String[] arguments) throws Exception {
-        LoadJvm.serve(() -> startMember(arguments[0], arguments[1].split(",")));
+        DrivenJvm.serve(() -> startMember(arguments[0], arguments[1].split(",")));
     }
 
-    private static LoadJvm.Responder startMember(String id, String[] addresses) throws InterruptedException {
+    private static DrivenJvm.Responder startMember(String id, String[] addresses) throws InterruptedException {
         RaftNode node = RaftNode.builder()
                 .id(id)
                 .directory(Path.of(id))
@@ -58,31 +60,31 @@ final class EmbeddedCluster implements AutoCloseable {
 
     /** Measures the case inside the first member that has this role. */
     double measure(Case measured, Role role) throws IOException {
-        LoadJvm member = firstWith(role);
+        DrivenJvm member = firstWith(role);
         double result = Double.parseDouble(member.ask(measured.label()));
         assertStillHas(member, role);
         return result;
     }
 
     /** Waits until all members are ready. */
-    LoadJvm firstWith(Role role) throws IOException {
+    DrivenJvm firstWith(Role role) throws IOException {
         List<Role> roles = new ArrayList<>();
-        for (LoadJvm member : members) {
+        for (DrivenJvm member : members) {
             roles.add(roleOf(member));
         }
         assertThat(roles).contains(role);
         return members.get(roles.indexOf(role));
     }
 
-    static void assertStillHas(LoadJvm member, Role role) throws IOException {
+    static void assertStillHas(DrivenJvm member, Role role) throws IOException {
         assertThat(roleOf(member)).as("the role after the measurement").isEqualTo(role);
     }
 
     List<Long> pids() {
-        return members.stream().map(LoadJvm::pid).toList();
+        return members.stream().map(DrivenJvm::pid).toList();
     }
 
-    private static Role roleOf(LoadJvm member) throws IOException {
+    private static Role roleOf(DrivenJvm member) throws IOException {
         return Role.valueOf(member.ask(ROLE_REQUEST));
     }
 

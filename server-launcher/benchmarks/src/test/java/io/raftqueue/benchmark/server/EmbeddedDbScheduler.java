@@ -5,6 +5,7 @@ import com.github.kagkarlsson.scheduler.serializer.Serializer;
 import com.github.kagkarlsson.scheduler.task.TaskInstance;
 import com.github.kagkarlsson.scheduler.task.helper.Tasks;
 import com.zaxxer.hikari.HikariDataSource;
+import io.raftqueue.system.harness.DrivenJvm;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
@@ -56,7 +57,7 @@ final class EmbeddedDbScheduler implements JobQueue {
 
     /** The argument is the JDBC URL of an empty database. */
     public static void main(String[] arguments) throws Exception {
-        LoadJvm.serve(() -> new JobLoad(new EmbeddedDbScheduler(arguments[0])));
+        DrivenJvm.serve(() -> new JobLoad(new EmbeddedDbScheduler(arguments[0])));
     }
 
     @Override

@@ -5,6 +5,8 @@ import static io.raftqueue.benchmark.server.BestPeerTable.OURS;
 import io.raftqueue.benchmark.InterleavedComparison;
 import io.raftqueue.benchmark.server.BestPeerTable.Row;
 import io.raftqueue.system.faults.FaultyDisk;
+import io.raftqueue.system.harness.DrivenJvm;
+import io.raftqueue.system.harness.ProcessGroup;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -61,11 +63,11 @@ final class EmbeddedLauncher implements AutoCloseable {
         return new EmbeddedSystem(name, launch(group, name), disk, fsyncNanos);
     }
 
-    private LoadJvm launch(ProcessGroup group, String name) throws IOException {
+    private DrivenJvm launch(ProcessGroup group, String name) throws IOException {
         String data = group.directory().resolve("data").toString();
         return name.equals(OURS)
-                ? new LoadJvm(group, name, LoadJvm.shippedJar(), List.of(), EmbeddedRaftQueue.class, data)
-                : new LoadJvm(
+                ? LoadJvm.start(group, name, LoadJvm.shippedJar(), List.of(), EmbeddedRaftQueue.class, data)
+                : LoadJvm.start(
                         group,
                         name,
                         LoadJvm.shippedJar(),

@@ -2,6 +2,7 @@ package io.raftqueue.benchmark.server;
 
 import io.raftqueue.benchmark.server.EmbeddedQueue.Sender;
 import io.raftqueue.benchmark.server.EmbeddedQueue.Worker;
+import io.raftqueue.system.harness.DrivenJvm;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -20,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * Sends and consumes messages of 100 bytes in the JVM of an embedded system, as {@link EmbeddedSystem} requests. It uses no
  * test library, because loading one would count toward the system's startup time.
  */
-final class EmbeddedLoad implements LoadJvm.Responder {
+final class EmbeddedLoad implements DrivenJvm.Responder {
     /** The most sends in flight. */
     static final int WINDOW = 256;
 
@@ -166,7 +167,7 @@ final class EmbeddedLoad implements LoadJvm.Responder {
 
     static void check(boolean condition, String problem) {
         if (!condition) {
-            LoadJvm.halt(new AssertionError(problem));
+            DrivenJvm.halt(new AssertionError(problem));
         }
     }
 }

@@ -3,7 +3,9 @@ package io.raftqueue.benchmark.server;
 import io.raftqueue.MessageState;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.SendOptions;
+import io.raftqueue.Worker;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.system.harness.DrivenJvm;
 import java.nio.file.Path;
 import java.util.EnumSet;
 import java.util.function.Consumer;
@@ -18,7 +20,7 @@ final class EmbeddedRaftQueue implements EmbeddedQueue {
 
     /** Runs a standalone node. The argument is the data directory. */
     public static void main(String[] arguments) throws Exception {
-        LoadJvm.serve(() -> new EmbeddedLoad(new EmbeddedRaftQueue(RaftQueue.builder(PayloadCodec.bytes())
+        DrivenJvm.serve(() -> new EmbeddedLoad(new EmbeddedRaftQueue(RaftQueue.builder(PayloadCodec.bytes())
                 .directory(Path.of(arguments[0]))
                 .standalone()
                 .start())));
@@ -36,7 +38,7 @@ final class EmbeddedRaftQueue implements EmbeddedQueue {
     public Sender asyncSender() {
         return (body, onDisk) -> queue.sendAsync(body).whenComplete((id, failure) -> {
             if (failure != null) {
-                LoadJvm.halt(failure);
+                DrivenJvm.halt(failure);
             }
             onDisk.run();
         });

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftqueue.benchmark.server.EmbeddedQueue.Worker;
 import io.raftqueue.benchmark.server.Workloads.Latency;
 import io.raftqueue.system.faults.FaultyDisk;
+import io.raftqueue.system.harness.DrivenJvm;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 
@@ -15,7 +16,7 @@ import java.util.concurrent.TimeUnit;
  * @param disk counts the fsyncs of this system alone
  * @param fsyncNanos how long an fsync takes
  */
-record EmbeddedSystem(String name, LoadJvm jvm, FaultyDisk disk, long fsyncNanos) {
+record EmbeddedSystem(String name, DrivenJvm jvm, FaultyDisk disk, long fsyncNanos) {
     /** The duration of a workload. */
     static final long NANOS = TimeUnit.MILLISECONDS.toNanos(Integer.getInteger("benchmark.millis", 1_000));
 

@@ -7,6 +7,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.sun.management.ThreadMXBean;
 import io.raftqueue.benchmark.server.JobQueue.KeyedSender;
 import io.raftqueue.simulation.FaultProxy;
+import io.raftqueue.system.harness.DrivenJvm;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
@@ -29,7 +30,7 @@ import java.util.stream.LongStream;
  * An application in the JVM of an embedded system: threads send JSON jobs of 1 KiB with idempotency keys, while handlers complete
  * them. It fails unless every job runs once and is acknowledged.
  */
-final class JobLoad implements LoadJvm.Responder {
+final class JobLoad implements DrivenJvm.Responder {
     static final int SENDERS = 32;
     static final int HANDLERS = 16;
 
@@ -126,7 +127,7 @@ final class JobLoad implements LoadJvm.Responder {
             Job job = json.readValue(body, Job.class);
             recordRun(job.number(), System.nanoTime() - job.dueNanos());
         } catch (IOException e) {
-            LoadJvm.halt(e);
+            DrivenJvm.halt(e);
         }
     }
 

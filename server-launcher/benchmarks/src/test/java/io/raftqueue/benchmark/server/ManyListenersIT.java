@@ -14,7 +14,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -78,7 +77,7 @@ final class ManyListenersIT {
                 .to("https://127.0.0.1:" + port)
                 .tls(Tls.trust(certificate))
                 .open());
-        try (var cluster = new ShippedCluster(directory, Map.of("JAVA_TOOL_OPTIONS", "-Xmx256m"));
+        try (var cluster = new ShippedCluster(directory, ShippedCluster.SMALL_HEAP);
                 var nginx = ReverseProxy.nginx(
                         nginxPort, NGINX.formatted(lines("server 127.0.0.1:%s;", cluster), nginxPort, certificate));
                 var haproxy = ReverseProxy.haproxy(

@@ -18,6 +18,8 @@ import io.raftqueue.simulation.FaultProxy;
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.ReverseProxy;
 import io.raftqueue.system.harness.NodeProcess;
+import io.raftqueue.system.harness.NodeSpec;
+import io.raftqueue.system.traffic.ClientThreads;
 import io.raftqueue.system.traffic.LongPoll;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -32,9 +34,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongFunction;
@@ -61,7 +60,6 @@ final class OutcomesIT {
     private static final int SECONDS = Integer.getInteger("benchmark.seconds", 15);
     private static final int JOBS_PER_SECOND = 200;
     private static final int CHUNK = Math.min(10_000, MILLION / 10);
-    private static final Map<String, String> SMALL_HEAP = Map.of("JAVA_TOOL_OPTIONS", "-Xmx256m");
     private static final PayloadCodec<String> TEXT = PayloadCodec.string();
     private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -73,7 +71,7 @@ final class OutcomesIT {
 
     @BeforeEach
     void start() throws IOException {
-        cluster = new ShippedCluster(directory, SMALL_HEAP);
+        cluster = new ShippedCluster(directory, ShippedCluster.SMALL_HEAP);
         client = connect(cluster.addresses());
     }
 
@@ -123,14 +121,7 @@ final class OutcomesIT {
             }
             return null;
         };
-        ExecutorService threads = Executors.newFixedThreadPool(8);
-        try {
-            for (Future<Void> done : threads.invokeAll(Collections.nCopies(count / CHUNK, chunk))) {
-                done.get();
-            }
-        } finally {
-            threads.shutdownNow();
-        }
+        ClientThreads.runAll(8, Collections.nCopies(count / CHUNK, chunk));
         print(
                 "%,d jobs of %s in %.0f s; the leader's heap holds %.0f MB",
                 count, queue.name(), secondsSince(start), cluster.liveHeap() / 1e6);
@@ -148,10 +139,9 @@ final class OutcomesIT {
         print("remembered %.0f s after kill -9 of all nodes", secondsSince(start));
         succeeds("backup outcomes.backup --server=" + cluster.leader());
         succeeds("restore outcomes.backup restored");
-        String address = "localhost:" + FreePorts.one();
-        try (NodeProcess unused = launch(
-                        "-id=new01 -dir=restored -haddr=" + address + " -members=new01=localhost:" + FreePorts.one());
-                RaftQueueClient restored = connect(address)) {
+        NodeSpec node = NodeSpec.onFreePorts("new01", "restored");
+        try (NodeProcess unused = launch(node.flagsAmong(List.of(node)));
+                RaftQueueClient restored = connect(node.httpAddress())) {
             assertRemembered(restored);
             print(
                     "remembered after a restore from %.0f MB",
@@ -184,7 +174,7 @@ final class OutcomesIT {
     }
 
     private NodeProcess launch(String command) {
-        return NodeProcess.start(directory, command, ShippedCluster.SCRIPT.with(SMALL_HEAP));
+        return NodeProcess.start(directory, command, ShippedCluster.SCRIPT.with(ShippedCluster.SMALL_HEAP));
     }
 
     private void succeeds(String command) throws InterruptedException {

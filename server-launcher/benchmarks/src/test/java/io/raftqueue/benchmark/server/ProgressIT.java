@@ -58,7 +58,7 @@ final class ProgressIT {
     @Test
     void eachJobWritesOneValueASecondWithinBoundedHeapAndDisk(@TempDir Path directory) throws Exception {
         ScheduledExecutorService reporter = Executors.newSingleThreadScheduledExecutor();
-        try (var cluster = new ShippedCluster(directory, Map.of("JAVA_TOOL_OPTIONS", "-Xmx256m"));
+        try (var cluster = new ShippedCluster(directory, ShippedCluster.SMALL_HEAP);
                 StubServer proxy = countingProxy(cluster.leader().toString());
                 RaftQueueClient client = RaftQueueClient.builder()
                         .to(proxy.address())

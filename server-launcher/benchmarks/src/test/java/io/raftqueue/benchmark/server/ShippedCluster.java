@@ -1,17 +1,14 @@
 package io.raftqueue.benchmark.server;
 
 import io.raftqueue.internal.base.text.HostPort;
-import io.raftqueue.simulation.ChildJvm;
 import io.raftqueue.system.harness.Launch;
 import io.raftqueue.system.harness.ProcessCluster;
 import io.raftqueue.system.harness.Processes;
 import java.io.File;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -21,9 +18,10 @@ import java.util.stream.Stream;
 final class ShippedCluster implements AutoCloseable {
     static final Launch SCRIPT = Launch.script(Path.of(System.getProperty("benchmark.script", "queue")));
 
+    static final Map<String, String> SMALL_HEAP = Map.of("JAVA_TOOL_OPTIONS", "-Xmx256m");
+
     private final Processes processes;
     private final ProcessCluster cluster;
-    private final int nodes;
 
     ShippedCluster(Path directory) throws IOException {
         this(directory, Map.of());
@@ -34,7 +32,7 @@ final class ShippedCluster implements AutoCloseable {
     }
 
     ShippedCluster(Path directory, Map<String, String> environment, int nodes) throws IOException {
-        this.nodes = nodes;
+
         processes = Processes.in(Files.createTempDirectory(Files.createDirectories(directory), "cluster"));
         cluster = new ProcessCluster(processes, nodes, SCRIPT.with(environment));
         try {
@@ -47,7 +45,7 @@ final class ShippedCluster implements AutoCloseable {
 
     /** Returns the leader's HTTP address. */
     HostPort leader() {
-        return HostPort.parse(cluster.httpAddress(cluster.leader()), HostPort.Use.CONNECT);
+        return cluster.node(cluster.leader()).http();
     }
 
     /** Returns the size of the leader's log. */
@@ -59,33 +57,21 @@ final class ShippedCluster implements AutoCloseable {
 
     /** Returns the size of the leader's log, with the compacted files. */
     long diskBytes() {
-        File[] files = cluster.directory(cluster.leader())
-                .toFile()
-                .listFiles((directory, name) -> name.startsWith("carried-"));
-        return logBytes() + Stream.of(files).mapToLong(File::length).sum();
+        return logBytes() + cluster.bytesOf(cluster.leader(), "carried-");
     }
 
     /** Returns the leader's heap after a full collection. */
     long liveHeap() throws IOException {
-        String jcmd = ChildJvm.tool("jcmd");
-        Process process = new ProcessBuilder(jcmd, Long.toString(leaderPid()), "GC.class_histogram").start();
-        String histogram = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
-        return Long.parseLong(histogram.substring(histogram.lastIndexOf(' ') + 1));
+        return cluster.node(cluster.leader()).liveHeap();
     }
 
     String[] addresses() {
-        return IntStream.range(0, nodes).mapToObj(cluster::httpAddress).toArray(String[]::new);
-    }
-
-    long leaderPid() {
-        return cluster.node(cluster.leader()).pid();
+        return cluster.httpAddresses();
     }
 
     /** Kills all nodes, and starts them again. */
     void restart() throws InterruptedException {
-        for (int node = 0; node < nodes; node++) {
-            cluster.node(node).kill();
-        }
+        cluster.killAll();
         cluster.startAll();
     }
 

@@ -69,7 +69,7 @@ final class TenantsIT {
 
     @BeforeEach
     void start(@TempDir Path directory) throws IOException {
-        cluster = new ShippedCluster(directory, Map.of("JAVA_TOOL_OPTIONS", "-Xmx256m"));
+        cluster = new ShippedCluster(directory, ShippedCluster.SMALL_HEAP);
         link = FaultProxy.tcp(cluster.leader().toString()).delay(Duration.ofMillis(2));
         near = RaftQueueClient.builder().to("http://" + cluster.leader()).open();
         distant = RaftQueueClient.builder().to("http://" + link.address()).open();
@@ -147,7 +147,7 @@ final class TenantsIT {
         List<Double> warm = millis.subList(10, millis.size());
         print(
                 "a newcomer starts, %s: after %.0f ms (median), at most %.0f ms",
-                label, InterleavedComparison.median(warm, Double::doubleValue), Collections.max(warm));
+                label, InterleavedComparison.median(warm), Collections.max(warm));
     }
 
     private void measureNewcomersOverSqs(RaftQueue<String> queue) throws Exception {

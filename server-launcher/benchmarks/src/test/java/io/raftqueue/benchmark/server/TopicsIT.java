@@ -22,7 +22,6 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -40,8 +39,8 @@ final class TopicsIT {
     private static final long SAMPLE_NANOS =
             TimeUnit.MILLISECONDS.toNanos(Integer.getInteger("benchmark.millis", 1_500));
     private static final int WARM_UP_SAMPLES = 6;
-    private static final byte[] SMALL = payload(100);
-    private static final byte[] LARGE = payload(64 << 10);
+    private static final byte[] SMALL = Load.payload(100);
+    private static final byte[] LARGE = Load.payload(64 << 10);
     private static final List<String> TEN =
             IntStream.range(0, 10).mapToObj(i -> "s" + i).toList();
     private static final List<String> THREE = TEN.subList(0, 3);
@@ -52,7 +51,7 @@ final class TopicsIT {
 
     /** A cluster with a client. */
     private final class Broker implements AutoCloseable {
-        final ShippedCluster cluster = new ShippedCluster(directory, Map.of("JAVA_TOOL_OPTIONS", "-Xmx256m"));
+        final ShippedCluster cluster = new ShippedCluster(directory, ShippedCluster.SMALL_HEAP);
         final RaftQueueClient client = connect();
 
         Broker() throws IOException {}
@@ -76,7 +75,7 @@ final class TopicsIT {
 
         /** Returns the calls per second, each of which must reach all of {@link #TEN}. Leaves those empty. */
         double rate(int inFlight, Supplier<CompletableFuture<?>> call) throws InterruptedException {
-            Load.Stats stats = sample(inFlight, call);
+            Load.Stats stats = Load.runFor(inFlight, SAMPLE_NANOS, call);
             for (String name : TEN) {
                 assertThat(queue(name).purge()).isEqualTo(stats.calls());
             }
@@ -88,18 +87,6 @@ final class TopicsIT {
             client.close();
             cluster.close();
         }
-    }
-
-    private static byte[] payload(int bytes) {
-        byte[] payload = new byte[bytes];
-        new Random(1).nextBytes(payload);
-        return payload;
-    }
-
-    private static Load.Stats sample(int inFlight, Supplier<CompletableFuture<?>> call) throws InterruptedException {
-        long end = System.nanoTime() + SAMPLE_NANOS;
-        var first = new AtomicBoolean(true);
-        return Load.run(inFlight, () -> first.getAndSet(false) || System.nanoTime() - end < 0, call);
     }
 
     /** The log grows by segments of 17 MiB, so the ratio is good to about 7 % at the default size. */
@@ -168,7 +155,7 @@ final class TopicsIT {
     }
 
     private static double fanoutRate(RabbitClient rabbit) throws IOException, InterruptedException {
-        Load.Stats stats = sample(256, () -> rabbit.publish("topic", SMALL));
+        Load.Stats stats = Load.runFor(256, SAMPLE_NANOS, () -> rabbit.publish("topic", SMALL));
         for (String queue : TEN) {
             await().until(() -> rabbit.size(queue) == stats.calls());
             rabbit.purge(queue);
@@ -214,8 +201,8 @@ final class TopicsIT {
                 .toList();
         try {
             long start = System.nanoTime();
-            long published =
-                    sample(256, () -> topic.sendAsync(SMALL, options.get())).calls();
+            long published = Load.runFor(256, SAMPLE_NANOS, () -> topic.sendAsync(SMALL, options.get()))
+                    .calls();
             assertThat(handled.tryAcquire(Math.toIntExact(THREE.size() * published), 1, TimeUnit.MINUTES))
                     .isTrue();
             return published * 1e9 / (System.nanoTime() - start);

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftqueue.benchmark.Load;
 import io.raftqueue.benchmark.server.BrokerClient.Handlers;
 import io.raftqueue.simulation.FaultProxy;
+import io.raftqueue.system.traffic.ClientThreads;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -15,18 +16,13 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Random;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -84,19 +80,10 @@ final class Workloads implements AutoCloseable {
         return clients;
     }
 
-    private static byte[] payload(int bytes) {
-        byte[] payload = new byte[bytes];
-        new Random(1).nextBytes(payload);
-        return payload;
-    }
-
     private static Load.Stats send(BrokerClient client, String queue, int bytes, int inFlight)
             throws InterruptedException {
-        byte[] payload = payload(bytes);
-        long end = System.nanoTime() + NANOS;
-        var first = new AtomicBoolean(true); // the setup of a cold JVM can outlast a short run
-        return Load.run(
-                inFlight, () -> first.getAndSet(false) || System.nanoTime() < end, () -> client.send(queue, payload));
+        byte[] payload = Load.payload(bytes);
+        return Load.runFor(inFlight, NANOS, () -> client.send(queue, payload));
     }
 
     private void purge() throws Exception {
@@ -137,28 +124,16 @@ final class Workloads implements AutoCloseable {
                 return null;
             });
         }
-        return () -> {
-            ExecutorService threads = Executors.newFixedThreadPool(50);
-            try {
-                for (Future<Void> closed : threads.invokeAll(closings)) {
-                    closed.get();
-                }
-            } finally {
-                threads.shutdown();
-            }
-        };
+        return () -> ClientThreads.runAll(50, closings);
     }
 
     double sendsPerSecondToMany(int delayMillis, int queueCount, int bytes, int inFlight) throws Exception {
         List<String> queues = queues(queueCount, delayMillis);
         BrokerClient producer = clients(delayMillis).producer();
-        byte[] payload = payload(bytes);
+        byte[] payload = Load.payload(bytes);
         var sent = new AtomicLong();
-        long end = System.nanoTime() + NANOS;
-        Load.Stats stats = Load.run(
-                inFlight,
-                () -> System.nanoTime() < end,
-                () -> producer.send(inTurn(queues, sent.getAndIncrement()), payload));
+        Load.Stats stats =
+                Load.runFor(inFlight, NANOS, () -> producer.send(inTurn(queues, sent.getAndIncrement()), payload));
         purge(queues);
         return stats.perSecond();
     }
@@ -213,7 +188,7 @@ final class Workloads implements AutoCloseable {
             throws Exception {
         List<String> queues = queues(queueCount, delayMillis);
         BrokerClient filler = clients(0).producer();
-        byte[] payload = payload(SMALL);
+        byte[] payload = Load.payload(SMALL);
         int groups = handlers.order().groups();
         var sent = new AtomicLong();
         Load.run(

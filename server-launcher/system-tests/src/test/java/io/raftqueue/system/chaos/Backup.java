@@ -17,8 +17,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * A backup made as the server manual describes: each member's directory is copied while that member is stopped. It is
@@ -28,7 +26,6 @@ import java.util.regex.Pattern;
 final class Backup implements AutoCloseable {
     private static final int REQUIRED_MESSAGES = 30;
     private static final int TIMEOUT_MILLIS = 30_000;
-    private static final Pattern VALUE = Pattern.compile("\"content\":\"([0-9]+)\"");
 
     private final Path run;
     private final String queue;
@@ -69,7 +66,7 @@ final class Backup implements AutoCloseable {
             Response response = cluster.any().request("POST", queue + "/messages", text, TIMEOUT_MILLIS);
             if (response.status() == 201) {
                 acknowledged.add(text);
-            } else if (!response.body().contains("\"urn:raftqueue:not-applied:")) {
+            } else if (!response.isNotApplied()) {
                 unknown.add(text);
             }
         } catch (HttpConnection.NotConnectedException e) {
@@ -177,14 +174,13 @@ final class Backup implements AutoCloseable {
 
     /** Checks that the queue shared by the other clients has no duplicates. */
     private static void checkNoDuplicates(NodeSlot place) throws IOException {
-        Set<String> values = new HashSet<>();
+        Set<Long> values = new HashSet<>();
         Response response;
         do {
             response = place.request("POST", "/queues/default/receive?max=100", TIMEOUT_MILLIS);
-            Matcher value = VALUE.matcher(response.body());
-            while (value.find()) {
-                if (!values.add(value.group(1))) {
-                    throw new NotRecoveredException("duplicate in the restored cluster: " + value.group(1));
+            for (long value : response.numbers()) {
+                if (!values.add(value)) {
+                    throw new NotRecoveredException("duplicate in the restored cluster: " + value);
                 }
             }
         } while (response.status() == 200);

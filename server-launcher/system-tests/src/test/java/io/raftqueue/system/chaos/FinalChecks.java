@@ -1,7 +1,6 @@
 package io.raftqueue.system.chaos;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.system.chaos.Cluster.NotRecoveredException;
 import io.raftqueue.system.faults.NetworkLab;
 import io.raftqueue.system.harness.HttpConnection;
@@ -12,8 +11,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -23,8 +20,6 @@ import java.util.stream.Stream;
 final class FinalChecks {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final int RESPONSE_TIMEOUT_MILLIS = 60_000;
-    private static final Pattern VALUE = Pattern.compile("\"content\":\"([0-9]+)\"");
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     private final Path run;
     private final Cluster cluster;
@@ -88,11 +83,9 @@ final class FinalChecks {
                 long called = System.nanoTime();
                 Response response = connection.exchange(
                         "POST", "/queues/default/receive?max=100&timeout=30s", "", RESPONSE_TIMEOUT_MILLIS);
-                Matcher value = VALUE.matcher(response.body());
+
                 if (response.status() == 200) {
-                    List<Long> values = value.results()
-                            .map(found -> Long.valueOf(found.group(1)))
-                            .toList();
+                    List<Long> values = response.numbers();
                     history.took(number, values.get(0));
                     history.tookAdditional(called, values.subList(1, values.size()));
                 } else if (response.status() == 204) {
@@ -109,9 +102,8 @@ final class FinalChecks {
     private boolean deleteOtherQueues() throws IOException {
         NodeSlot slot = cluster.any();
         List<String> names = new ArrayList<>();
-        for (JsonNode queue : JSON.readTree(
-                        slot.request("GET", "/queues", RESPONSE_TIMEOUT_MILLIS).body())
-                .path("queues")) {
+        for (JsonNode queue :
+                slot.request("GET", "/queues", RESPONSE_TIMEOUT_MILLIS).json().path("queues")) {
             names.add(queue.path("name").asText());
         }
         names.remove("default");

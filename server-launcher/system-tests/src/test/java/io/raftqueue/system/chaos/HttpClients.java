@@ -10,8 +10,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -34,7 +32,6 @@ public final class HttpClients {
 
     private static final long ERROR_BACKOFF_MILLIS = 100;
     private static final long CONNECT_BACKOFF_MILLIS = 300;
-    private static final Pattern VALUE = Pattern.compile("\"content\":\"([0-9]+)\"");
 
     private final HistoryWriter history;
     private final AtomicLong values;
@@ -113,7 +110,7 @@ public final class HttpClients {
 
     /** Derives the outcome from the problem type, which says whether the request may have been applied. */
     private static Outcome outcome(Response response) {
-        return response.body().contains("\"urn:raftqueue:not-applied:") ? Outcome.NOT_APPLIED : Outcome.UNKNOWN;
+        return response.isNotApplied() ? Outcome.NOT_APPLIED : Outcome.UNKNOWN;
     }
 
     private Clients.Step taker(String node) {
@@ -141,9 +138,9 @@ public final class HttpClients {
         long number = history.takeStarted();
         try {
             Response response = exchange.execute();
-            Matcher value = VALUE.matcher(response.body());
-            if (response.status() == 200 && value.find()) {
-                history.took(number, Long.parseLong(value.group(1)));
+            List<Long> taken = response.numbers();
+            if (response.status() == 200 && !taken.isEmpty()) {
+                history.took(number, taken.get(0));
             } else if (response.status() == 204 || response.status() == 200) {
                 history.foundEmpty(number);
             } else {

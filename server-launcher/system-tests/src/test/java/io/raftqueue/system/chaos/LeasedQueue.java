@@ -1,12 +1,12 @@
 package io.raftqueue.system.chaos;
 
-import static io.raftqueue.system.chaos.RetryingClient.isRetryable;
-import static io.raftqueue.system.chaos.RetryingClient.json;
+import static io.raftqueue.system.traffic.RetryingClient.isRetryable;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.raftqueue.system.chaos.DeliveryChecker.Delivery;
 import io.raftqueue.system.chaos.DeliveryChecker.Settlement;
 import io.raftqueue.system.harness.HttpConnection.Response;
+import io.raftqueue.system.traffic.RetryingClient;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -58,7 +58,7 @@ final class LeasedQueue {
                 Response queue = client.tryRequest("GET", PATH, "");
                 depth = queue == null || queue.status() != 200
                         ? depth
-                        : json(queue).path("depth").asLong();
+                        : queue.json().path("depth").asLong();
             }
             if (depth > MAX_DEPTH) {
                 Clients.pause(PAUSE_MILLIS);
@@ -71,7 +71,7 @@ final class LeasedQueue {
                     .formatted(value, value, group == null ? "" : ",\"group\":\"" + group + "\"");
             Response response = client.requestWithRetry("POST", PATH + "/messages:batch?timeout=5s", message);
             if (response.status() == 201) {
-                checker.onSent(value, json(response).path("ids").path(0).asText());
+                checker.onSent(value, response.json().path("ids").path(0).asText());
             } else {
                 history.violation("a send with a key returned " + response);
             }
@@ -95,7 +95,7 @@ final class LeasedQueue {
         long respondedAt = System.nanoTime();
         Map<Delivery, JsonNode> leased = new HashMap<>();
         if (response != null && response.status() == 200) {
-            for (JsonNode message : json(response).path("messages")) {
+            for (JsonNode message : response.json().path("messages")) {
                 leased.put(
                         checker.onDelivery(
                                 message.path("payload").asLong(),
@@ -161,13 +161,13 @@ final class LeasedQueue {
      */
     void finish() {
         var client = new RetryingClient(nodes, 1);
-        JsonNode queue = json(client.requestWithRetry("GET", PATH, ""));
+        JsonNode queue = client.requestWithRetry("GET", PATH, "").json();
         while (queue.path("depth").asLong()
                         + queue.path("leased").asLong()
                         + queue.path("delayed").asLong()
                 > 0) {
             lease(client, true);
-            queue = json(client.requestWithRetry("GET", PATH, ""));
+            queue = client.requestWithRetry("GET", PATH, "").json();
         }
         Map<Long, Integer> dead = new HashMap<>();
         JsonNode page = dead(client);
@@ -187,7 +187,8 @@ final class LeasedQueue {
     }
 
     private static JsonNode dead(RetryingClient client) {
-        return json(client.requestWithRetry("GET", PATH + "/messages?state=dead&limit=100", ""))
+        return client.requestWithRetry("GET", PATH + "/messages?state=dead&limit=100", "")
+                .json()
                 .path("messages");
     }
 }

@@ -175,7 +175,7 @@ final class PrivateQueueClient {
         if (response.status() < 300 || response.status() == 404) {
             return response;
         }
-        if (response.body().contains("\"urn:raftqueue:not-applied:")) {
+        if (response.isNotApplied()) {
             Clients.pause(100);
             return null;
         }

@@ -1,9 +1,8 @@
 package io.raftqueue.system.chaos;
 
-import static io.raftqueue.system.chaos.RetryingClient.json;
-
 import com.fasterxml.jackson.databind.JsonNode;
 import io.raftqueue.system.harness.HttpConnection.Response;
+import io.raftqueue.system.traffic.RetryingClient;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -61,7 +60,7 @@ final class RedrivenQueue {
     private boolean create() {
         client.requestWithRetry("PUT", PATH, "{\"lease\":\"2s\",\"maxDeliveries\":1000}");
         Response redrives = client.requestWithRetry("GET", PATH + "/redrives", "");
-        if (redrives.status() != 200 || !json(redrives).path("supported").asBoolean()) {
+        if (redrives.status() != 200 || !redrives.json().path("supported").asBoolean()) {
             return false;
         }
         request("PUT", "/queues/" + DEAD_LETTERS, "{}");
@@ -70,19 +69,20 @@ final class RedrivenQueue {
     }
 
     private JsonNode newestRedrive() {
-        return json(request("GET", PATH + "/redrives", "")).path("redrives").path(0);
+        return request("GET", PATH + "/redrives", "").json().path("redrives").path(0);
     }
 
     /** Settles messages until none waits or is leased, and returns their sorted payloads, one for each id. */
     private List<Long> settleAll(String action) {
         Map<String, Long> payloads = new HashMap<>();
         // Unlike the queue's statistics, a listing is linearizable.
-        while (!json(request("GET", PATH + "/messages?timeout=5s&limit=1", ""))
+        while (!request("GET", PATH + "/messages?timeout=5s&limit=1", "")
+                .json()
                 .path("messages")
                 .isEmpty()) {
             Response leased = request("POST", PATH + "/lease?timeout=5s&wait=1s&max=5", "");
             if (leased.status() == 200) {
-                for (JsonNode message : json(leased).path("messages")) {
+                for (JsonNode message : leased.json().path("messages")) {
                     payloads.put(
                             message.path("id").asText(), message.path("payload").asLong());
                     // If the delivery is stale, the message is leased again.

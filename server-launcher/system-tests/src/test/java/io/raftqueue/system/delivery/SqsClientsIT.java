@@ -11,6 +11,7 @@ import io.raftqueue.simulation.Prerequisites;
 import io.raftqueue.simulation.ReverseProxy;
 import io.raftqueue.simulation.SetupTimeoutException;
 import io.raftqueue.system.harness.NodeProcess;
+import io.raftqueue.system.harness.ProcessGroup;
 import io.raftqueue.system.harness.Processes;
 import io.raftqueue.system.harness.ThreeNodeFixture;
 import java.io.Closeable;
@@ -307,7 +308,7 @@ class SqsClientsIT extends ThreeNodeFixture {
                 "AWS_REGION", "us-east-1",
                 "AWS_DEFAULT_REGION", "us-east-1"));
         Process process = builder.start();
-        processes.<Closeable>register(() -> process.destroyForcibly().onExit().join());
+        processes.<Closeable>register(() -> ProcessGroup.kill(process));
         return new Program(process, output);
     }
 }

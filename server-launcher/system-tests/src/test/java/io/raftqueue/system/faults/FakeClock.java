@@ -1,8 +1,6 @@
 package io.raftqueue.system.faults;
 
-import io.raftqueue.simulation.SystemCommand;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.ByteOrder;
 import java.nio.MappedByteBuffer;
 import java.nio.channels.FileChannel;
@@ -10,7 +8,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 
 /**
@@ -40,29 +37,12 @@ public final class FakeClock {
      * @param scratch an existing directory for the compiled library and the clock's file, which the caller removes
      */
     public static FakeClock in(Path scratch) throws IOException {
-        Path library = scratch.toRealPath().resolve("fake-clock.so");
-        if (!Files.exists(library)) {
-            compile(library);
-        }
+        Path library = PreloadLibrary.in(scratch, "fake-clock");
         Path offsetFile = Files.createTempFile(library.getParent(), "clock", "");
         try (FileChannel channel = FileChannel.open(offsetFile, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
             MappedByteBuffer offset = channel.map(FileChannel.MapMode.READ_WRITE, 0, Long.BYTES);
             offset.order(ByteOrder.nativeOrder());
             return new FakeClock(library, offsetFile, offset);
-        }
-    }
-
-    private static void compile(Path library) throws IOException {
-        Path source = Files.createTempFile(library.getParent(), "fake-clock", ".c");
-        Path unfinished = Files.createTempFile(library.getParent(), "fake-clock", ".so");
-        try (InputStream resource = FakeClock.class.getResourceAsStream("fake-clock.c")) {
-            Files.write(source, resource.readAllBytes());
-            SystemCommand.run(
-                    List.of("cc", "-shared", "-fPIC", "-O2", "-o", unfinished.toString(), source.toString(), "-ldl"));
-            Files.move(unfinished, library);
-        } finally {
-            Files.deleteIfExists(source);
-            Files.deleteIfExists(unfinished);
         }
     }
 

@@ -1,11 +1,10 @@
 package io.raftqueue.system.faults;
 
+import io.raftqueue.simulation.SystemCommand;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.ByteOrder;
 import java.nio.MappedByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -21,7 +20,7 @@ import java.util.Map;
  *
  * <pre>{@code
  * FaultyDisk disk = FaultyDisk.below(directory.resolve("node02"), scratch);
- * NodeProcess.start(directory, line, disk.environment());
+ * NodeProcess.start(directory, line, Launch.plain().with(disk.environment()));
  * disk.slowFsync(Duration.ofMillis(300));
  * ...
  * disk.heal();
@@ -72,7 +71,8 @@ public final class FaultyDisk {
             return false;
         }
         try {
-            return run("cc", "--version").isEmpty();
+            SystemCommand.run("cc", "--version");
+            return true;
         } catch (IOException noCompiler) {
             return false;
         }
@@ -86,45 +86,12 @@ public final class FaultyDisk {
      */
     public static FaultyDisk below(Path directory, Path scratch) throws IOException {
         Path real = realPath(directory);
-        Path library = scratch.toRealPath().resolve("faulty-disk.so");
-        if (!Files.exists(library)) {
-            compile(library);
-        }
+        Path library = PreloadLibrary.in(scratch, "faulty-disk");
         Path controlFile = Files.createTempFile(library.getParent(), "faults-of-" + real.getFileName() + "-", "");
         try (FileChannel channel = FileChannel.open(controlFile, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
             MappedByteBuffer control = channel.map(FileChannel.MapMode.READ_WRITE, 0, BYTES);
             control.order(ByteOrder.nativeOrder()).putInt(0, MAGIC);
             return new FaultyDisk(real, library, controlFile, control);
-        }
-    }
-
-    private static void compile(Path library) throws IOException {
-        Path source = Files.createTempFile(library.getParent(), "faulty-disk", ".c");
-        Path unfinished = Files.createTempFile(library.getParent(), "faulty-disk", ".so");
-        try (InputStream resource = FaultyDisk.class.getResourceAsStream("faulty-disk.c")) {
-            Files.write(source, resource.readAllBytes());
-            String failure =
-                    run("cc", "-shared", "-fPIC", "-O2", "-o", unfinished.toString(), source.toString(), "-ldl");
-            if (!failure.isEmpty()) {
-                throw new IOException("faulty-disk.c: " + failure);
-            }
-            // Rename only when complete, because tests may run concurrently.
-            Files.move(unfinished, library);
-        } finally {
-            Files.deleteIfExists(source);
-            Files.deleteIfExists(unfinished);
-        }
-    }
-
-    /** Runs the command and returns its output if it failed, otherwise an empty string. */
-    private static String run(String... command) throws IOException {
-        Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        try {
-            return process.waitFor() == 0 ? "" : command[0] + " failed: " + output;
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IOException("interrupted in " + command[0], e);
         }
     }
 

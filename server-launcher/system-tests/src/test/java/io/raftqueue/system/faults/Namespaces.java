@@ -45,11 +45,11 @@ final class Namespaces {
     }
 
     private void build() throws IOException {
-        SystemCommand.run(List.of("ip", "netns", "add", hub()));
+        SystemCommand.run("ip", "netns", "add", hub());
         var batch = new StringBuilder("link set lo up\nlink add name bridge type bridge\nlink set bridge up\n");
         batch.append("address add ").append(hubHost()).append("/24 dev bridge\n");
         for (int node = 0; node < nodes; node++) {
-            SystemCommand.run(List.of("ip", "netns", "add", of(node)));
+            SystemCommand.run("ip", "netns", "add", of(node));
             batch.append("link add name port%d type veth peer name eth0 netns %s\n".formatted(node, of(node)));
             batch.append("link set port%d master bridge up\n".formatted(node));
         }
@@ -127,17 +127,17 @@ final class Namespaces {
     private static void remove(String prefix) throws IOException {
         for (String namespace : names()) {
             if (namespace.equals(prefix) || namespace.startsWith(prefix + "-")) {
-                SystemCommand.run(List.of("ip", "netns", "pids", namespace))
+                SystemCommand.run("ip", "netns", "pids", namespace)
                         .lines()
                         .forEach(
                                 pid -> ProcessHandle.of(Long.parseLong(pid)).ifPresent(ProcessHandle::destroyForcibly));
-                SystemCommand.run(List.of("ip", "netns", "delete", namespace));
+                SystemCommand.run("ip", "netns", "delete", namespace);
             }
         }
     }
 
     private static List<String> names() throws IOException {
-        return SystemCommand.run(List.of("ip", "netns", "list"))
+        return SystemCommand.run("ip", "netns", "list")
                 .lines()
                 .map(line -> line.split(" ", 2)[0])
                 .toList();

@@ -17,7 +17,7 @@ import java.util.stream.IntStream;
  * <pre>{@code
  * try (var lab = NetworkLab.open(3)) {
  *     Prerequisites.require(lab.canCut(), lab.describe());
- *     NodeProcess.start(directory, "-id=node01 -leader " + lab.flags(0), Launch.in(lab, 0));
+ *     var cluster = new ProcessCluster(processes, lab).startAll();
  *     lab.isolate(0);
  *     lab.heal();
  * }
@@ -131,12 +131,8 @@ public final class NetworkLab implements AutoCloseable {
 
     /** Partitions this node from all others. Clients in the hub still reach it. */
     public void isolate(int node) {
-        apply(n -> {
-            n.cut(node, n.others(node));
-            for (int other : n.others(node)) {
-                n.cut(other, List.of(node));
-            }
-        });
+        dropOutgoing(node);
+        dropIncoming(node);
     }
 
     /** Drops this node's outgoing packets to the other nodes. */

@@ -6,76 +6,31 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftqueue.simulation.Prerequisites;
 import io.raftqueue.simulation.SystemCommand;
-import io.raftqueue.system.harness.Launch;
 import io.raftqueue.system.harness.NodeProcess;
+import io.raftqueue.system.harness.ProcessCluster;
+import io.raftqueue.system.harness.ProcessFixture;
 import java.io.IOException;
-import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
-import org.junit.jupiter.api.AfterEach;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the lab itself: partitions drop exactly the intended packets, and nothing is left behind. */
 @Tag("machine")
-class NetworkLabIT {
-    @TempDir
-    Path directory;
-
-    private final List<NodeProcess> nodes = new ArrayList<>();
-
-    @AfterEach
-    void killAll() {
-        nodes.forEach(NodeProcess::close);
-    }
-
-    private void start(NetworkLab lab) {
-        for (int i = 0; i < lab.nodes(); i++) {
-            String startFlag = i == 0 ? "-leader" : "-paddr=" + lab.httpAddress(0);
-            nodes.add(NodeProcess.start(
-                    directory, "-id=n%d -dir=n%d %s %s".formatted(i, i, startFlag, lab.flags(i)), Launch.in(lab, i)));
-        }
-        for (int i = 0; i < lab.nodes(); i++) {
-            awaitLeaderAt(i);
-        }
-    }
-
-    private void awaitLeaderAt(int node) {
-        eventually("node " + node + " knows a leader among three")
-                .until(() -> !nodes.get(node).stat("leader").isEmpty()
-                        && nodes.get(node).stat("num_peers").equals("2"));
-    }
-
-    private int leader() {
-        return eventually("a leader").until(this::currentLeader, node -> node >= 0);
-    }
-
-    private int currentLeader() throws InterruptedException {
-        for (int i = 0; i < nodes.size(); i++) {
-            if (nodes.get(i).stat("state").equals("Leader")) {
-                return i;
-            }
-        }
-        return -1;
-    }
+class NetworkLabIT extends ProcessFixture {
 
     @Test
     void anIsolatedLeaderIsReplacedAndComesBackAsAFollower() throws Exception {
         try (var lab = NetworkLab.open(3)) {
             Prerequisites.require(lab.canCut(), lab.describe());
-            start(lab);
-            int old = leader();
+            var cluster = new ProcessCluster(processes, lab).startAll();
+            int old = cluster.leader();
 
             lab.isolate(old);
-            eventually("the old leader steps down, another leads").until(() -> {
-                int now = currentLeader();
-                return now >= 0 && now != old && !nodes.get(old).stat("state").equals("Leader");
-            });
+            eventually("the old leader steps down, another leads").until(() -> cluster.leader() != old);
 
             lab.heal();
-            awaitLeaderAt(old);
-            assertThat(nodes.get(old).stat("state")).isEqualTo("Follower");
+            cluster.awaitFormed();
+            assertThat(cluster.node(old).stat("state")).isEqualTo("Follower");
         }
     }
 
@@ -118,18 +73,17 @@ class NetworkLabIT {
     void nothingStaysBehindEvenIfProcessesStillRun() throws Exception {
         var lab = NetworkLab.open(3);
         Prerequisites.require(lab.canCut(), lab.describe());
-        String before = SystemCommand.run(List.of("ip", "link"));
-        start(lab);
+        String before = SystemCommand.run("ip", "link");
+        var cluster = new ProcessCluster(processes, lab).startAll();
         String name = lab.prefix(0).get(3);
-        assertThat(SystemCommand.run(List.of("ip", "link")))
-                .as("links of this machine")
-                .isEqualTo(before);
-        assertThat(SystemCommand.run(List.of("ip", "netns"))).contains(name);
+        assertThat(SystemCommand.run("ip", "link")).as("links of this machine").isEqualTo(before);
+        assertThat(SystemCommand.run("ip", "netns")).contains(name);
 
         lab.close();
 
-        assertThat(SystemCommand.run(List.of("ip", "netns"))).doesNotContain(name);
-        eventually("its processes exit").until(() -> nodes.stream().noneMatch(NodeProcess::isAlive));
+        assertThat(SystemCommand.run("ip", "netns")).doesNotContain(name);
+        eventually("its processes exit")
+                .until(() -> IntStream.range(0, 3).mapToObj(cluster::node).noneMatch(NodeProcess::isAlive));
     }
 
     @Test

@@ -1,12 +1,16 @@
 package io.raftqueue.system.harness;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.http.RawHttp;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,7 +28,37 @@ public final class HttpConnection implements AutoCloseable {
         this.address = address;
     }
 
-    public record Response(int status, String body) {}
+    public record Response(int status, String body) {
+        /** The beginning of the problem types of requests that were definitely not applied. */
+        public static final String NOT_APPLIED = "\"urn:raftqueue:not-applied:";
+
+        private static final Pattern NUMBER = Pattern.compile("\"content\":\"([0-9]+)\"");
+
+        public boolean isNotApplied() {
+            return body.contains(NOT_APPLIED);
+        }
+
+        /** Returns the contents of the comments in the body that are numbers. */
+        public List<Long> numbers() {
+            return NUMBER.matcher(body)
+                    .results()
+                    .map(found -> Long.valueOf(found.group(1)))
+                    .toList();
+        }
+
+        public JsonNode json() {
+            try {
+                return Json.MAPPER.readTree(body);
+            } catch (IOException e) {
+                throw new IllegalStateException("not JSON: " + this, e);
+            }
+        }
+    }
+
+    /** Loaded on first use, because worker processes that never parse JSON must start quickly. */
+    private static final class Json {
+        static final ObjectMapper MAPPER = new ObjectMapper();
+    }
 
     /** Thrown when the request was definitely not sent. */
     public static final class NotConnectedException extends IOException {

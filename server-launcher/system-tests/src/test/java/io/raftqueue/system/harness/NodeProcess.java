@@ -341,13 +341,6 @@ public final class NodeProcess implements AutoCloseable {
     /** Kills the process if it is still running, and the processes that it started. */
     @Override
     public void close() {
-        List<ProcessHandle> children = process.descendants().toList();
-        process.destroyForcibly();
-        children.forEach(ProcessHandle::destroyForcibly);
-        try {
-            process.waitFor();
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        ProcessGroup.kill(process);
     }
 }

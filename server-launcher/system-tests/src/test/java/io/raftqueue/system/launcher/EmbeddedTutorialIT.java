@@ -9,6 +9,7 @@ import io.raftqueue.jmx.NodeMXBean;
 import io.raftqueue.jmx.QueueMXBean;
 import io.raftqueue.pages.FreeAddresses;
 import io.raftqueue.pages.Page;
+import io.raftqueue.system.harness.ProcessGroup;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -39,10 +40,8 @@ class EmbeddedTutorialIT {
     private final List<Process> programs = new ArrayList<>();
 
     @AfterEach
-    void kill() throws InterruptedException {
-        for (Process program : programs) {
-            program.destroyForcibly().waitFor();
-        }
+    void kill() {
+        programs.forEach(ProcessGroup::kill);
     }
 
     @Test

@@ -4,7 +4,7 @@ import static io.raftqueue.system.harness.NodeProcess.assertStatus;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
-import io.raftqueue.server.Main;
+import io.raftqueue.server.client.CommandRun;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.system.harness.Launch;
 import io.raftqueue.system.harness.NodeProcess;
@@ -12,8 +12,6 @@ import io.raftqueue.system.harness.ProcessFixture;
 import io.raftqueue.system.harness.Processes;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -149,16 +147,8 @@ class FlagsIT extends ProcessFixture {
     }
 
     private static CommandResult runInProcess(String arguments, Map<String, String> environment) {
-        var out = new StringWriter();
-        var err = new StringWriter();
-        int exitCode = Main.commandLine(environment)
-                .setOut(new PrintWriter(out, true))
-                .setErr(new PrintWriter(err, true))
-                .execute(arguments.isEmpty() ? new String[0] : arguments.split(" +"));
-        return new CommandResult(
-                exitCode,
-                out.toString().lines().toList(),
-                err.toString().lines().toList());
+        CommandRun run = CommandRun.queue(environment, arguments.isEmpty() ? new String[0] : arguments.split(" +"));
+        return new CommandResult(run.code(), run.lines(), run.err().lines().toList());
     }
 
     private static String fill(String text, Map<String, String> values) {

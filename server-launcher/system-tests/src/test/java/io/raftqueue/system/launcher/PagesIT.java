@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.pages.FreeAddresses;
 import io.raftqueue.pages.Page;
+import io.raftqueue.system.harness.ProcessGroup;
 import io.raftqueue.system.harness.Processes;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -19,6 +20,7 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -67,6 +69,7 @@ class PagesIT {
 
     private final FreeAddresses addresses = new FreeAddresses();
     private final List<Terminal> terminals = new ArrayList<>();
+    private ProcessGroup programs;
     private String shownReceipt = "none yet";
     private String receipt = "";
 
@@ -74,11 +77,6 @@ class PagesIT {
     private record Terminal(String command, Process process, Path output) {
         String printed() throws IOException {
             return Files.readString(output);
-        }
-
-        void kill() throws InterruptedException {
-            Stream.concat(process.descendants(), Stream.of(process.toHandle())).forEach(ProcessHandle::destroyForcibly);
-            process.waitFor();
         }
 
         /** Whether this is a running node, which first prints its listen addresses. */
@@ -96,11 +94,14 @@ class PagesIT {
         }
     }
 
+    @BeforeEach
+    void createGroup() throws IOException {
+        programs = new ProcessGroup(directory);
+    }
+
     @AfterEach
-    void killAll() throws Exception {
-        for (Terminal terminal : terminals) {
-            terminal.kill();
-        }
+    void killAll() {
+        programs.close();
     }
 
     private void install() throws IOException {
@@ -132,7 +133,7 @@ class PagesIT {
         List<Page.Block> steps = Page.of(TUTORIAL).blocks("sh");
         int last = steps.size() - 1;
         paste(steps.subList(0, last));
-        terminals.get(0).kill();
+        ProcessGroup.kill(terminals.get(0).process());
         paste(steps.subList(last, steps.size()));
     }
 
@@ -230,13 +231,9 @@ class PagesIT {
             return "";
         }
         String command = addresses.free(line.replace(shownReceipt, receipt));
-        Path output = directory.resolve("terminal" + terminals.size());
-        var builder = new ProcessBuilder("sh", "-c", ". ./exports; " + command)
-                .directory(directory.toFile())
-                .redirectErrorStream(true)
-                .redirectOutput(output.toFile());
-        builder.environment().putAll(environmentFor(command));
-        var terminal = new Terminal(command, builder.start(), output);
+        String name = "terminal" + terminals.size();
+        Process process = programs.start(name, environmentFor(command), "sh", "-c", ". ./exports; " + command);
+        var terminal = new Terminal(command, process, programs.log(name));
         terminals.add(terminal);
         await(line).atMost(TIMEOUT).until(() -> !terminal.process().isAlive() || terminal.isNode());
         if (!terminal.process().isAlive()) {

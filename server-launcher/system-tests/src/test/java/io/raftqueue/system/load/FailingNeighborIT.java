@@ -13,6 +13,7 @@ import io.raftqueue.Settlement;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.system.harness.JmxAgent;
 import io.raftqueue.system.harness.ThreeNodeFixture;
+import io.raftqueue.system.traffic.ClientThreads;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -191,14 +192,10 @@ class FailingNeighborIT extends ThreeNodeFixture {
                     .get()
                     .all()));
         }
-        return () -> {
-            List<Callable<Void>> consumers = IntStream.range(0, CONSUMERS)
-                    .<Callable<Void>>mapToObj(consumer -> () -> nackEveryNth(queue, leases, consumer))
-                    .toList();
-            for (Future<Void> consumer : threads.invokeAll(consumers)) {
-                consumer.get();
-            }
-        };
+        List<Callable<Void>> consumers = IntStream.range(0, CONSUMERS)
+                .<Callable<Void>>mapToObj(consumer -> () -> nackEveryNth(queue, leases, consumer))
+                .toList();
+        return () -> ClientThreads.runAll(CONSUMERS, consumers);
     }
 
     private static Void nackEveryNth(RaftQueue<byte[]> queue, List<List<String>> leases, int first) throws Exception {

@@ -16,6 +16,7 @@ import io.raftqueue.system.harness.Launch;
 import io.raftqueue.system.harness.NodeProcess;
 import io.raftqueue.system.harness.NodeSpec;
 import io.raftqueue.system.harness.ProcessFixture;
+import io.raftqueue.system.traffic.ClientThreads;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -29,9 +30,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -151,7 +149,7 @@ class LargeRequestsIT extends ProcessFixture {
         String payload = "x".repeat(100_000);
         IntFunction<String> json =
                 count -> "[" + String.join(",", Collections.nCopies(count, '"' + payload + '"')) + "]";
-        ExecutorService threads = Executors.newCachedThreadPool();
+
         try (RaftQueueClient first = client();
                 RaftQueueClient second = client()) {
             List<Callable<Boolean>> senders = new ArrayList<>();
@@ -178,10 +176,8 @@ class LargeRequestsIT extends ProcessFixture {
             }
             long stored = 0;
             for (int round = 0; round < 3; round++) {
-                for (Future<Boolean> sent : threads.invokeAll(senders)) {
-                    assertThat(node.isAlive()).as("alive: %s", node).isTrue();
-                    stored += sent.get() ? BATCH : 0;
-                }
+                stored += (long) BATCH * Collections.frequency(ClientThreads.runAll(senders.size(), senders), true);
+                assertThat(node.isAlive()).as("alive: %s", node).isTrue();
             }
 
             assertThat(stored).isPositive();
@@ -193,8 +189,6 @@ class LargeRequestsIT extends ProcessFixture {
                     .isInstanceOf(MessageTooLargeException.class)
                     .hasMessageContaining("more heap");
             assertThat(request("GET", "/queues/jobs", "").body()).contains("\"depth\":" + stored + ",");
-        } finally {
-            threads.shutdown();
         }
     }
 }

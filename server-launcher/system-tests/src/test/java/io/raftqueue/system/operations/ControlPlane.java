@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.Prerequisites;
 import io.raftqueue.simulation.TestAuthority;
+import io.raftqueue.system.harness.ProcessGroup;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -140,10 +141,6 @@ final class ControlPlane implements AutoCloseable {
 
     @Override
     public void close() {
-        for (Process process : processes) {
-            List<ProcessHandle> children = process.descendants().toList();
-            process.destroyForcibly().onExit().join();
-            children.forEach(ProcessHandle::destroyForcibly);
-        }
+        processes.forEach(ProcessGroup::kill);
     }
 }

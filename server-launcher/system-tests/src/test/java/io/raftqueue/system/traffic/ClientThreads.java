@@ -6,7 +6,12 @@ import io.raftqueue.system.harness.NodeProcess;
 import java.io.Closeable;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 
@@ -18,6 +23,21 @@ public final class ClientThreads implements Closeable {
 
     public interface Call {
         void run() throws Exception;
+    }
+
+    /** Runs each task once, on this many threads, and returns their results. Throws if any has failed. */
+    public static <T> List<T> runAll(int threads, List<? extends Callable<T>> tasks)
+            throws InterruptedException, ExecutionException {
+        ExecutorService pool = Executors.newFixedThreadPool(threads);
+        try {
+            List<T> results = new ArrayList<>();
+            for (Future<T> result : pool.invokeAll(tasks)) {
+                results.add(result.get());
+            }
+            return results;
+        } finally {
+            pool.shutdownNow();
+        }
     }
 
     /** Starts a thread that pauses before each call. */

@@ -4,9 +4,7 @@ import io.raftqueue.simulation.FifoChecker;
 import io.raftqueue.system.harness.ProcessCluster;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
+import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -66,19 +64,15 @@ public final class Load extends Traffic implements AutoCloseable {
 
     /** Drains the queue through these nodes and returns the violations found in the history. */
     public List<String> drainAndCheck(List<Integer> nodes, int takers) throws Exception {
-        ExecutorService pool = Executors.newFixedThreadPool(takers);
-        List<Future<?>> running = new ArrayList<>();
+        List<Callable<Void>> tasks = new ArrayList<>();
         for (int i = 0; i < takers; i++) {
             int node = nodes.get(i % nodes.size());
-            running.add(pool.submit(() -> {
+            tasks.add(() -> {
                 drain(node, 100);
                 return null;
-            }));
+            });
         }
-        pool.shutdown();
-        for (Future<?> taker : running) {
-            taker.get();
-        }
+        ClientThreads.runAll(takers, tasks);
         return violations();
     }
 

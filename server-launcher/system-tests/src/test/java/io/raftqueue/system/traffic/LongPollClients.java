@@ -18,8 +18,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * Two producers and six mostly long-polling consumers on each of three nodes. They verify the graceful shutdown
@@ -43,7 +41,6 @@ public final class LongPollClients implements Closeable {
             "POST /queues/default/receive?wait=3s&max=3",
             "POST /queues/default/receive?wait=100ms",
             "POST /queues/default/receive?max=3");
-    private static final Pattern NUMBER = Pattern.compile("\"content\":\"([0-9]+)\"");
 
     /** A client call and its start time. */
     public record Call(int node, String request, long called) {}
@@ -158,7 +155,7 @@ public final class LongPollClients implements Closeable {
         }
 
         private void onRejected(Call call, Response response) throws InterruptedException {
-            if (response.status() != 503 || !response.body().contains("\"urn:raftqueue:not-applied:")) {
+            if (response.status() != 503 || !response.isNotApplied()) {
                 errors.add(call + " returned " + response);
             }
             Thread.sleep(PAUSE_MILLIS);
@@ -167,15 +164,12 @@ public final class LongPollClients implements Closeable {
 
     private void recordTaken(Call call, Response response) {
         long returned = System.nanoTime();
-        Matcher number = NUMBER.matcher(response.body());
+        List<Long> taken = response.numbers();
         synchronized (history) {
-            if (!number.find()) {
+            if (taken.isEmpty()) {
                 history.foundEmpty(call.called(), returned);
-                return;
             }
-            do {
-                history.taken(Long.parseLong(number.group(1)), call.called(), returned);
-            } while (number.find());
+            taken.forEach(number -> history.taken(number, call.called(), returned));
         }
     }
 
