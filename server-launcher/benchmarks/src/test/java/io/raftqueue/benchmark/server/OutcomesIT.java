@@ -19,6 +19,7 @@ import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.ReverseProxy;
 import io.raftqueue.system.harness.NodeProcess;
 import io.raftqueue.system.harness.NodeSpec;
+import io.raftqueue.system.harness.ProcessCluster;
 import io.raftqueue.system.traffic.ClientThreads;
 import io.raftqueue.system.traffic.LongPoll;
 import java.io.IOException;
@@ -82,10 +83,7 @@ final class OutcomesIT {
     }
 
     private static RaftQueueClient connect(String... addresses) {
-        return RaftQueueClient.builder()
-                .to(addresses)
-                .timeout(Duration.ofMinutes(2))
-                .open();
+        return ProcessCluster.connect(Duration.ofMinutes(2), addresses);
     }
 
     private static void print(String format, Object... arguments) {

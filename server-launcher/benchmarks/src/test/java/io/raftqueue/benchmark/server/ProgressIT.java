@@ -10,6 +10,7 @@ import io.raftqueue.internal.model.command.StoreProgress;
 import io.raftqueue.internal.model.protocol.ClientRequest;
 import io.raftqueue.simulation.FaultProxy;
 import io.raftqueue.simulation.StubServer;
+import io.raftqueue.system.harness.ProcessCluster;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
@@ -60,10 +61,7 @@ final class ProgressIT {
         ScheduledExecutorService reporter = Executors.newSingleThreadScheduledExecutor();
         try (var cluster = new ShippedCluster(directory, ShippedCluster.SMALL_HEAP);
                 StubServer proxy = countingProxy(cluster.leader().toString());
-                RaftQueueClient client = RaftQueueClient.builder()
-                        .to(proxy.address())
-                        .timeout(Duration.ofMinutes(1))
-                        .open()) {
+                RaftQueueClient client = ProcessCluster.connect(Duration.ofMinutes(1), proxy.address())) {
             RaftQueue<String> queue = client.queue("jobs", String.class);
             queue.changeSettings(Map.of("lease", "12h"));
             queue.sendAll(Collections.nCopies(JOBS, "export"));

@@ -11,6 +11,7 @@ import io.raftqueue.Worker;
 import io.raftqueue.benchmark.InterleavedComparison;
 import io.raftqueue.benchmark.Load;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.system.harness.ProcessCluster;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -57,10 +58,7 @@ final class TopicsIT {
         Broker() throws IOException {}
 
         RaftQueueClient connect() {
-            return RaftQueueClient.builder()
-                    .to("http://" + cluster.leader())
-                    .timeout(Duration.ofMinutes(1))
-                    .open();
+            return ProcessCluster.connect(Duration.ofMinutes(1), "http://" + cluster.leader());
         }
 
         RaftQueue<byte[]> queue(String name) {

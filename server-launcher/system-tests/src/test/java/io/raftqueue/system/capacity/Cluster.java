@@ -9,6 +9,7 @@ import io.raftqueue.server.secrets.Trust;
 import io.raftqueue.simulation.SmallDisk;
 import io.raftqueue.simulation.TestAuthority;
 import io.raftqueue.system.capacity.probe.Probe;
+import io.raftqueue.system.harness.ClusterStats;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -93,9 +94,7 @@ final class Cluster implements AutoCloseable {
             server.awaitRole();
         }
         eventually("all nodes vote")
-                .until(
-                        () -> wire.call("GET /stats"),
-                        stats -> stats.split("Suffrage:Voter", -1).length == servers.size() + 1);
+                .until(() -> wire.call("GET /stats"), stats -> ClusterStats.votersIn(stats) == servers.size());
     }
 
     /** Kills all nodes and starts them again. Of several, the last has lost its disk. */

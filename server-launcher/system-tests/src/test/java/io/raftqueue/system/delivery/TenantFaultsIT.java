@@ -128,9 +128,7 @@ class TenantFaultsIT extends ThreeNodeFixture {
         processes.run("restore shop.backup restored");
         Path export = Files.write(processes.directory().resolve("orders.json"), processes.run("export restored"));
         String address = processes.startRestored("restored").http().toString();
-        processes
-                .start("import --to=copies --server=" + address, Launch.plain().withInput(export))
-                .succeeds();
+        processes.run("import --to=copies --server=" + address, Launch.plain().withInput(export));
         try (RaftQueueClient client = ProcessCluster.connect(address)) {
             for (String name : List.of("orders", "copies")) {
                 RaftQueue<Integer> queue = client.queue(name, Integer.class);

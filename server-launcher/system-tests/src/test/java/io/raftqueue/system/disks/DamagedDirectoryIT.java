@@ -8,6 +8,7 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.engine.log.LogInspector;
+import io.raftqueue.simulation.SystemCommand;
 import io.raftqueue.system.harness.NodeProcess;
 import io.raftqueue.system.harness.NodeSpec;
 import io.raftqueue.system.harness.ProcessFixture;
@@ -111,10 +112,9 @@ class DamagedDirectoryIT extends ProcessFixture {
         return processes.directory().resolve("tmp/node01");
     }
 
-    private Path copy(Path from, String name) throws IOException, InterruptedException {
+    private Path copy(Path from, String name) throws IOException {
         Path to = processes.directory().resolve(name);
-        var command = List.of("cp", "-r", "--sparse=always", from.toString(), to.toString());
-        assertThat(new ProcessBuilder(command).start().waitFor()).isZero();
+        SystemCommand.run("cp", "-r", "--sparse=always", from.toString(), to.toString());
         return to;
     }
 

@@ -73,7 +73,7 @@ class FullDiskIT extends DiskFixture {
         eventually("507 on every node").untilAsserted(() -> {
             for (int node = 0; node < 3; node++) {
                 Response response = cluster.node(node).post("/queues/probe/messages?timeout=2s", "probe");
-                assertThat(response.status()).as("%s", response).isEqualTo(507);
+                assertStatus(507, response);
                 assertThat(response.body()).contains("urn:raftqueue:not-applied:storage-full");
             }
         });
@@ -96,7 +96,7 @@ class FullDiskIT extends DiskFixture {
         eventually("all nodes are ready").untilAsserted(() -> {
             for (int node = 0; node < 3; node++) {
                 Response ready = cluster.node(node).get("/readyz");
-                assertThat(ready.status()).as("%s", ready).isEqualTo(200);
+                assertStatus(200, ready);
             }
         });
         for (int node = 0; node < 3; node++) {
@@ -133,7 +133,7 @@ class FullDiskIT extends DiskFixture {
         for (String path : List.of("/queues/bulk/messages", "/queues/bulk/receive")) {
             await("the full node rejects the request as not applied").untilAsserted(() -> {
                 Response response = fullNode.post(path + "?timeout=1s", "x");
-                assertThat(response.status()).as("%s", response).isEqualTo(507);
+                assertStatus(507, response);
                 assertThat(response.body()).contains("urn:raftqueue:not-applied:storage-full");
             });
         }

@@ -1,5 +1,6 @@
 package io.raftqueue.system.failover;
 
+import static io.raftqueue.system.harness.NodeProcess.assertStatus;
 import static io.raftqueue.system.harness.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -307,7 +308,7 @@ class FrozenLeaderRetryIT extends ThreeNodeFixture {
     }
 
     private static Long number(Response response) {
-        assertThat(response.status()).as(response.body()).isEqualTo(200);
+        assertStatus(200, response);
         return response.messageId().isEmpty()
                 ? null
                 : response.json().path("Data").asLong();
@@ -349,7 +350,7 @@ class FrozenLeaderRetryIT extends ThreeNodeFixture {
                 history.foundEmpty(called, returned);
                 return false;
             }
-            assertThat(response.status()).as(response.body()).isEqualTo(200);
+            assertStatus(200, response);
             response.json().path("messages").forEach(message -> {
                 history.taken(message.path("payload").asLong(), called, returned);
                 delivered.add(message.path("payload").asLong());

@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.raftqueue.server.client.NodeClient.Response;
 import io.raftqueue.simulation.Prerequisites;
 import io.raftqueue.system.faults.NetworkLab;
+import io.raftqueue.system.harness.ClusterStats;
 import io.raftqueue.system.harness.Launch;
 import io.raftqueue.system.harness.NodeProcess;
 import io.raftqueue.system.harness.ProcessCluster;
@@ -154,11 +155,12 @@ class IsolatedLeaderIT extends ProcessFixture {
             for (NodeProcess node : nodes) {
                 awaitSuccessfulCalls(node, 0);
             }
-            NodeProcess leader = eventually("a leader")
-                    .until(() -> leader(nodes), Optional::isPresent)
+            int isolated = eventually("a leader")
+                    .until(() -> ClusterStats.of(nodes).newestLeader(), Optional::isPresent)
                     .orElseThrow();
+            NodeProcess leader = nodes.get(isolated);
 
-            lab.isolate(nodes.indexOf(leader));
+            lab.isolate(isolated);
             long cut = System.currentTimeMillis();
             TimeUnit.SECONDS.sleep(SECONDS);
             eventually("every method is refused")
@@ -199,14 +201,5 @@ class IsolatedLeaderIT extends ProcessFixture {
                         .map(Call::method)
                         .collect(Collectors.toSet())
                         .containsAll(ALL));
-    }
-
-    private static Optional<NodeProcess> leader(List<NodeProcess> nodes) throws InterruptedException {
-        for (NodeProcess node : nodes) {
-            if (node.stat("state").equals("Leader")) {
-                return Optional.of(node);
-            }
-        }
-        return Optional.empty();
     }
 }

@@ -1,6 +1,8 @@
 package io.raftqueue.system.harness;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.MissingNode;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -13,9 +15,23 @@ import java.util.stream.Stream;
  * @param stats each node's response to GET /stats, or a missing node if it gave none
  */
 public record ClusterStats(List<JsonNode> stats) {
+    /** Asks the nodes that are running. */
+    public static ClusterStats of(List<NodeProcess> nodes) throws InterruptedException {
+        var stats = new ArrayList<JsonNode>();
+        for (NodeProcess node : nodes) {
+            stats.add(node.isAlive() ? node.stats() : MissingNode.getInstance());
+        }
+        return new ClusterStats(stats);
+    }
+
     /** Returns the number of voters in one node's configuration. */
     public static int voters(JsonNode stats) {
-        return stats.path("latest_configuration").asText().split("Suffrage:Voter", -1).length - 1;
+        return votersIn(stats.path("latest_configuration").asText());
+    }
+
+    /** Counts the voters in a text with one configuration. */
+    public static int votersIn(String text) {
+        return text.split("Suffrage:Voter", -1).length - 1;
     }
 
     /** Returns the indexes of the nodes that consider themselves the leader. */

@@ -4,8 +4,6 @@ import static io.raftqueue.system.harness.NodeProcess.assertStatus;
 import static io.raftqueue.system.harness.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.MissingNode;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.server.client.NodeClient.Response;
 import io.raftqueue.simulation.SetupTimeoutException;
@@ -103,10 +101,11 @@ public class ProcessCluster {
 
     /** Opens a Java client whose calls allow for a busy machine. */
     public static RaftQueueClient connect(String... addresses) {
-        return RaftQueueClient.builder()
-                .to(addresses)
-                .timeout(NodeProcess.TIMEOUT)
-                .open();
+        return connect(NodeProcess.TIMEOUT, addresses);
+    }
+
+    public static RaftQueueClient connect(Duration timeout, String... addresses) {
+        return RaftQueueClient.builder().to(addresses).timeout(timeout).open();
     }
 
     public NodeProcess node(int node) {
@@ -223,15 +222,9 @@ public class ProcessCluster {
     public ProcessCluster awaitFormed() {
         eventually(nodes.length + " voters and a leader on every node")
                 .pollInterval(Duration.ofMillis(50))
-                .until(() -> {
-                    var stats = new ArrayList<JsonNode>();
-                    for (NodeProcess node : nodes) {
-                        if (node.isAlive()) {
-                            stats.add(node.stats());
-                        }
-                    }
-                    return new ClusterStats(stats).isFormed(nodes.length);
-                });
+                .until(() -> ClusterStats.of(
+                                Stream.of(nodes).filter(NodeProcess::isAlive).toList())
+                        .isFormed(nodes.length));
         return this;
     }
 
@@ -253,11 +246,7 @@ public class ProcessCluster {
 
     /** Returns what the nodes report, by their index. */
     public ClusterStats stats() throws InterruptedException {
-        var stats = new ArrayList<JsonNode>();
-        for (NodeProcess node : nodes) {
-            stats.add(node.isAlive() ? node.stats() : MissingNode.getInstance());
-        }
-        return new ClusterStats(stats);
+        return ClusterStats.of(List.of(nodes));
     }
 
     public static String comment(String content) {

@@ -63,7 +63,11 @@ public final class Processes implements BeforeEachCallback, AfterEachCallback {
 
     /** Runs a command that must succeed, and returns the lines of its stdout. */
     public List<String> run(String commandLine) throws InterruptedException {
-        return start(commandLine).succeeds();
+        return run(commandLine, Launch.plain());
+    }
+
+    public List<String> run(String commandLine, Launch launch) throws InterruptedException {
+        return start(commandLine, launch).succeeds();
     }
 
     /** Starts a node on free ports, with these further flags. */

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.simulation.Prerequisites;
+import io.raftqueue.simulation.SystemCommand;
 import io.raftqueue.system.harness.NodeProcess;
 import io.raftqueue.system.harness.ProcessCluster;
 import io.raftqueue.system.harness.ProcessFixture;
-import java.io.IOException;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -26,7 +26,8 @@ class FailedNodeIT extends ProcessFixture {
     void writeErrorIsReportedBeforeExit() throws Exception {
         NodeProcess node = processes.startSingleNode();
         node.send("stored");
-        Prerequisites.require(failAllWrites(node), "prlimit");
+        // Makes every write beyond the first byte of a file fail in this process.
+        SystemCommand.run(Prerequisites.executable("prlimit"), "--fsize=1:1", "--pid=" + node.pid());
 
         long failedAt = System.nanoTime();
         int status = node.post("/send?timeout=2s", ProcessCluster.comment("not stored"))
@@ -40,17 +41,5 @@ class FailedNodeIT extends ProcessFixture {
                 .as("time for monitoring to see the failure")
                 .isGreaterThan(Duration.ofSeconds(9));
         assertThat(node.err()).anyMatch(line -> line.contains("node01 stopped: "));
-    }
-
-    /** Makes every write beyond the first byte of a file fail in this process. Returns whether that worked. */
-    private static boolean failAllWrites(NodeProcess node) throws InterruptedException {
-        try {
-            return new ProcessBuilder("prlimit", "--fsize=1:1", "--pid=" + node.pid())
-                            .start()
-                            .waitFor()
-                    == 0;
-        } catch (IOException e) {
-            return false;
-        }
     }
 }

@@ -8,6 +8,7 @@ import io.raftqueue.server.client.CommandRun;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.system.harness.Launch;
 import io.raftqueue.system.harness.NodeProcess;
+import io.raftqueue.system.harness.NodeSpec;
 import io.raftqueue.system.harness.ProcessFixture;
 import io.raftqueue.system.harness.Processes;
 import java.io.IOException;
@@ -77,22 +78,18 @@ class FlagsIT extends ProcessFixture {
     }
 
     private NodeProcess prepare(int foreignPort) throws Exception {
-        int raft = processes.freePort();
-        int http = processes.freePort();
         Path directory = processes.directory();
-        NodeProcess live = processes.start("-leader -id=live -dir=%s/live -raddr=localhost:%d -haddr=localhost:%d"
-                .formatted(directory, raft, http));
+        NodeProcess live = processes.start(
+                "-leader " + NodeSpec.onFreePorts("live", directory + "/live").flags());
         placeholders.put("live.dir", directory + "/live");
-        placeholders.put("live.raft", Integer.toString(raft));
-        placeholders.put("live.http", Integer.toString(http));
+        placeholders.put("live.raft", port(live.raftAddress()));
+        placeholders.put("live.http", port(live.http().toString()));
 
-        int stoppedRaft = processes.freePort();
-        NodeProcess stopped =
-                processes.start("-leader -id=stopped -dir=%s/stopped -raddr=localhost:%d -haddr=localhost:%d"
-                        .formatted(directory, stoppedRaft, processes.freePort()));
-        stopped.awaitLine("stopped is leader of cluster .*");
+        NodeProcess stopped = processes.start("-leader "
+                + NodeSpec.onFreePorts("stopped", directory + "/stopped").flags());
+        stopped.awaitLeadership();
         assertThat(stopped.terminate()).isZero();
-        placeholders.put("stopped.raft", Integer.toString(stoppedRaft));
+        placeholders.put("stopped.raft", port(stopped.raftAddress()));
 
         Path newer = Processes.copy(directory.resolve("stopped"), directory.resolve("newer"));
         Files.writeString(newer.resolve("FORMAT"), "raftqueue-data 99\n");
@@ -103,7 +100,11 @@ class FlagsIT extends ProcessFixture {
         placeholders.put(
                 "file.dir", Files.writeString(directory.resolve("file"), "x").toString());
         placeholders.put("alien.http", Integer.toString(foreignPort));
-        return live.awaitLine("live is leader of cluster .*");
+        return live.awaitLeadership();
+    }
+
+    private static String port(String address) {
+        return address.substring(address.indexOf(':') + 1);
     }
 
     private List<String> run(Row row, boolean jar) throws IOException, InterruptedException {

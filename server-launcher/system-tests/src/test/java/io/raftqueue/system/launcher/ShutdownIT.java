@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.server.client.CommandRun;
+import io.raftqueue.simulation.SystemCommand;
 import io.raftqueue.system.harness.Launch;
 import io.raftqueue.system.harness.NodeProcess;
 import io.raftqueue.system.harness.NodeSpec;
@@ -73,8 +74,7 @@ class ShutdownIT extends ThreeNodeFixture {
     @EnabledOnOs(OS.LINUX)
     void nodeServesAndStopsWhileNobodyReadsItsLog(@TempDir Path directory) throws Exception {
         Path pipe = directory.resolve("log");
-        assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor())
-                .isZero();
+        SystemCommand.run("mkfifo", pipe.toString());
         Launch launch = Launch.plain()
                 .through(
                         "sh",

@@ -12,6 +12,7 @@ import io.raftqueue.SendOptions;
 import io.raftqueue.Settlement;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.system.harness.JmxAgent;
+import io.raftqueue.system.harness.ProcessCluster;
 import io.raftqueue.system.harness.ThreeNodeFixture;
 import io.raftqueue.system.traffic.ClientThreads;
 import java.nio.ByteBuffer;
@@ -91,10 +92,7 @@ class FailingNeighborIT extends ThreeNodeFixture {
     }
 
     private RaftQueueClient client() {
-        return RaftQueueClient.builder()
-                .to("http://" + cluster.httpAddress(cluster.leader()))
-                .timeout(Duration.ofMinutes(2))
-                .open();
+        return ProcessCluster.connect(Duration.ofMinutes(2), "http://" + cluster.httpAddress(cluster.leader()));
     }
 
     @Test

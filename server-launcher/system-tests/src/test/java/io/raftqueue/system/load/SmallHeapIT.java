@@ -32,10 +32,7 @@ class SmallHeapIT extends ProcessFixture {
         try {
             List<CompletableFuture<List<Long>>> sends = new ArrayList<>();
             for (int node : nodes) {
-                RaftQueueClient client = RaftQueueClient.builder()
-                        .to("http://" + cluster.httpAddress(node))
-                        .timeout(TIMEOUT)
-                        .open();
+                RaftQueueClient client = ProcessCluster.connect(TIMEOUT, "http://" + cluster.httpAddress(node));
                 clients.add(client);
                 RaftQueue<byte[]> queue = client.queue("large", PayloadCodec.bytes());
                 sends.add(queue.sendAllAsync(BATCH));

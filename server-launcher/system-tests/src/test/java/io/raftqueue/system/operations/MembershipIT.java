@@ -49,7 +49,7 @@ class MembershipIT extends ThreeNodeFixture {
 
         Response rejected = alone.post("/join", joinBody("node09", "localhost:" + processes.freePort()));
 
-        assertThat(rejected.status()).as(rejected.body()).isEqualTo(502);
+        assertStatus(502, rejected);
         assertThat(alone.voters()).isEqualTo(1);
         assertStatus(201, alone.send("x"));
     }
@@ -65,7 +65,7 @@ class MembershipIT extends ThreeNodeFixture {
 
         Response rejected = one.post("/join", joinBody("node02", other.raftAddress()));
 
-        assertThat(rejected.status()).as(rejected.body()).isEqualTo(409);
+        assertStatus(409, rejected);
         assertThat(one.voters()).isEqualTo(1);
         assertThat(other.voters()).isEqualTo(1);
         assertThat(other.get("/recieve").body()).contains("of the other");

@@ -1,5 +1,6 @@
 package io.raftqueue.system.operations;
 
+import static io.raftqueue.system.harness.NodeProcess.assertStatus;
 import static io.raftqueue.system.harness.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -78,7 +79,7 @@ class RecoverIT extends ThreeNodeFixture {
         processes.run("recover " + cluster.directory(SURVIVOR) + " --yes");
         cluster.start(SURVIVOR).awaitLine("node03 is leader .*");
         Response next = cluster.node(SURVIVOR).post("/queues/orders/messages", "new");
-        assertThat(next.status()).as(next.body()).isEqualTo(201);
+        assertStatus(201, next);
         assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofMinutes(1));
         long id = next.json().path("id").asLong();
         assertThat(id)

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.RaftNode;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.simulation.SystemCommand;
 import io.raftqueue.system.harness.Launch;
 import io.raftqueue.system.harness.NodeProcess;
 import io.raftqueue.system.harness.ProcessFixture;
@@ -28,8 +29,7 @@ class RestoreProgressIT extends ProcessFixture {
             node.backup(backup);
         }
         Path pipe = processes.directory().resolve("backup");
-        assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor())
-                .isZero();
+        SystemCommand.run("mkfifo", pipe.toString());
 
         NodeProcess restore = processes.start("restore backup data", terminal);
 

@@ -1,5 +1,6 @@
 package io.raftqueue.system.operations;
 
+import static io.raftqueue.system.harness.NodeProcess.assertStatus;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -167,7 +168,7 @@ class RunbookIT extends ThreeNodeFixture {
             }
             response = cluster.node(node).post("/queues/default/receive?max=100", "");
         }
-        assertThat(response.status()).as(response.body()).isEqualTo(204);
+        assertStatus(204, response);
         return fresh;
     }
 

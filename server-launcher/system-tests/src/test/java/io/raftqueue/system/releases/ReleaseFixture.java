@@ -7,6 +7,7 @@ import io.raftqueue.NoLeaderException;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.system.harness.Launch;
 import io.raftqueue.system.harness.NodeProcess;
+import io.raftqueue.system.harness.ProcessCluster;
 import io.raftqueue.system.harness.ReleasedJars;
 import io.raftqueue.system.harness.ThreeNodeFixture;
 import io.raftqueue.system.traffic.LongPollClients;
@@ -19,10 +20,7 @@ import org.awaitility.core.ThrowingRunnable;
 abstract class ReleaseFixture extends ThreeNodeFixture {
     /** Opens a client of one node. None of its calls ends by its timeout while the test waits. */
     RaftQueueClient connect(int node) {
-        return RaftQueueClient.builder()
-                .to(cluster.httpAddress(node))
-                .timeout(NodeProcess.TIMEOUT.multipliedBy(10))
-                .open();
+        return ProcessCluster.connect(NodeProcess.TIMEOUT.multipliedBy(10), cluster.httpAddress(node));
     }
 
     /** Repeats a call that is refused until the leader knows that all members have been upgraded. */

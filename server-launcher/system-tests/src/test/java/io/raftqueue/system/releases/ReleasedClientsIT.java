@@ -75,12 +75,9 @@ class ReleasedClientsIT extends ReleaseFixture {
         assertThat(printed("consumers repairs")).contains("\"leased\":1");
         assertThat(printed("errors repairs")).contains("no customer #", "\"count\":2");
         assertThat(printed("search repairs second")).contains("\"id\":\"2\"");
-        processes
-                .start(
-                        "edit repairs 2",
-                        launch().withInput(
-                                        Files.writeString(processes.directory().resolve("body"), "fixed")))
-                .succeeds();
+        processes.run(
+                "edit repairs 2",
+                launch().withInput(Files.writeString(processes.directory().resolve("body"), "fixed")));
         succeeds("remove repairs 3 --yes");
         succeeds("release repairs 1");
         succeeds("send repairs urgent --priority=9");

@@ -80,9 +80,7 @@ class ReleasedNodesIT extends ReleaseFixture {
         Path lines = Files.write(
                 processes.directory().resolve("lines"),
                 IntStream.rangeClosed(2, 41).mapToObj(Integer::toString).toList());
-        processes
-                .start("import --to=orders --server=" + http, Launch.plain().withInput(lines))
-                .succeeds();
+        processes.run("import --to=orders --server=" + http, Launch.plain().withInput(lines));
 
         assertThat(succeeds("move", "orders", "parcels", "--max=3")).containsExactly("{\"moved\":3}");
         succeeds("work", "parcels", "--until-empty", "--parallel=2", "--", "sh", "-c", "exit 100");
@@ -278,7 +276,7 @@ class ReleasedNodesIT extends ReleaseFixture {
     }
 
     private void assertPrints(Class<?> program, String server, List<String> expected) throws InterruptedException {
-        assertThat(processes.start(server, Launch.plain().running(program)).succeeds().stream()
+        assertThat(processes.run(server, Launch.plain().running(program)).stream()
                         .skip(1))
                 .containsExactlyElementsOf(expected);
     }

@@ -58,9 +58,7 @@ class ReleasedServerIT extends ProcessFixture {
 
     private NodeProcess nodeAfter(String command, String export) throws InterruptedException {
         NodeProcess node = processes.startSingleNode();
-        processes
-                .start(command + " --server=" + node.http(), Launch.plain().withInput(RECORDED.resolve(export)))
-                .succeeds();
+        processes.run(command + " --server=" + node.http(), Launch.plain().withInput(RECORDED.resolve(export)));
         return node;
     }
 

@@ -19,7 +19,7 @@ import java.util.concurrent.atomic.AtomicReference;
 public final class ClientThreads implements Closeable {
     private final CountDownLatch stop = new CountDownLatch(1);
     private final List<Thread> threads = new ArrayList<>();
-    private final AtomicReference<AssertionError> failure = new AtomicReference<>();
+    private final AtomicReference<Throwable> failure = new AtomicReference<>();
 
     public interface Call {
         void run() throws Exception;
@@ -64,8 +64,8 @@ public final class ClientThreads implements Closeable {
         Runnable reporting = () -> {
             try {
                 loop.run();
-            } catch (Exception | AssertionError e) {
-                failure.compareAndSet(null, new AssertionError("the client \"" + name + "\" failed", e));
+            } catch (Throwable e) {
+                failure.compareAndSet(null, new ExecutionException(name, e));
             }
         };
         var thread = new Thread(reporting, name);
@@ -80,7 +80,7 @@ public final class ClientThreads implements Closeable {
 
     public void assertNoneFailed() {
         if (failure.get() != null) {
-            throw failure.get();
+            throw new AssertionError("a client failed", failure.get());
         }
     }
 
