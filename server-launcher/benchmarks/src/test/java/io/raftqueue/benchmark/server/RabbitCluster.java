@@ -3,6 +3,7 @@ package io.raftqueue.benchmark.server;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.simulation.FreePorts;
+import io.raftqueue.system.harness.ProcessGroup;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.file.Files;
