@@ -18,6 +18,10 @@ import io.raftqueue.simulation.FaultProxy;
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.ReverseProxy;
 import io.raftqueue.system.harness.NodeProcess;
+import io.raftqueue.system.harness.NodeSpec;
+import io.raftqueue.system.harness.ProcessCluster;
+import io.raftqueue.system.traffic.ClientThreads;
+import io.raftqueue.system.traffic.LongPoll;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -31,9 +35,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongFunction;
@@ -60,7 +61,6 @@ final class OutcomesIT {
     private static final int SECONDS = Integer.getInteger("benchmark.seconds", 15);
     private static final int JOBS_PER_SECOND = 200;
     private static final int CHUNK = Math.min(10_000, MILLION / 10);
-    private static final Map<String, String> SMALL_HEAP = Map.of("JAVA_TOOL_OPTIONS", "-Xmx256m");
     private static final PayloadCodec<String> TEXT = PayloadCodec.string();
     private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -72,7 +72,7 @@ final class OutcomesIT {
 
     @BeforeEach
     void start() throws IOException {
-        cluster = new ShippedCluster(directory, SMALL_HEAP);
+        cluster = new ShippedCluster(directory, ShippedCluster.SMALL_HEAP);
         client = connect(cluster.addresses());
     }
 
@@ -83,10 +83,7 @@ final class OutcomesIT {
     }
 
     private static RaftQueueClient connect(String... addresses) {
-        return RaftQueueClient.builder()
-                .to(addresses)
-                .timeout(Duration.ofMinutes(2))
-                .open();
+        return ProcessCluster.connect(Duration.ofMinutes(2), addresses);
     }
 
     private static void print(String format, Object... arguments) {
@@ -122,14 +119,7 @@ final class OutcomesIT {
             }
             return null;
         };
-        ExecutorService threads = Executors.newFixedThreadPool(8);
-        try {
-            for (Future<Void> done : threads.invokeAll(Collections.nCopies(count / CHUNK, chunk))) {
-                done.get();
-            }
-        } finally {
-            threads.shutdownNow();
-        }
+        ClientThreads.runAll(8, Collections.nCopies(count / CHUNK, chunk));
         print(
                 "%,d jobs of %s in %.0f s; the leader's heap holds %.0f MB",
                 count, queue.name(), secondsSince(start), cluster.liveHeap() / 1e6);
@@ -147,10 +137,9 @@ final class OutcomesIT {
         print("remembered %.0f s after kill -9 of all nodes", secondsSince(start));
         succeeds("backup outcomes.backup --server=" + cluster.leader());
         succeeds("restore outcomes.backup restored");
-        String address = "localhost:" + FreePorts.one();
-        try (NodeProcess unused = launch(
-                        "-id=new01 -dir=restored -haddr=" + address + " -members=new01=localhost:" + FreePorts.one());
-                RaftQueueClient restored = connect(address)) {
+        NodeSpec node = NodeSpec.onFreePorts("new01", "restored");
+        try (NodeProcess unused = launch(node.flagsAmong(List.of(node)));
+                RaftQueueClient restored = connect(node.httpAddress())) {
             assertRemembered(restored);
             print(
                     "remembered after a restore from %.0f MB",
@@ -183,7 +172,7 @@ final class OutcomesIT {
     }
 
     private NodeProcess launch(String command) {
-        return NodeProcess.start(directory, command, ShippedCluster.SCRIPT.with(SMALL_HEAP));
+        return NodeProcess.start(directory, command, ShippedCluster.SCRIPT.with(ShippedCluster.SMALL_HEAP));
     }
 
     private void succeeds(String command) throws InterruptedException {
@@ -254,7 +243,7 @@ final class OutcomesIT {
     }
 
     private static CompletableFuture<Long> longPoll(URI uri) {
-        return LongPolls.get(uri).thenCompose(response -> {
+        return LongPoll.start("GET", uri).response().thenCompose(response -> {
             assertThat(response).startsWith("HTTP/1.1 200");
             try {
                 JsonNode outcome = JSON.readTree(response.substring(response.indexOf('{')));

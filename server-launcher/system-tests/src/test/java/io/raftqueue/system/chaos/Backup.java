@@ -7,6 +7,7 @@ import io.raftqueue.system.harness.HttpConnection.Response;
 import io.raftqueue.system.harness.Launch;
 import io.raftqueue.system.harness.NodeProcess;
 import io.raftqueue.system.harness.Processes;
+import io.raftqueue.system.traffic.ClientThreads;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,8 +17,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * A backup made as the server manual describes: each member's directory is copied while that member is stopped. It is
@@ -27,7 +26,6 @@ import java.util.regex.Pattern;
 final class Backup implements AutoCloseable {
     private static final int REQUIRED_MESSAGES = 30;
     private static final int TIMEOUT_MILLIS = 30_000;
-    private static final Pattern VALUE = Pattern.compile("\"content\":\"([0-9]+)\"");
 
     private final Path run;
     private final String queue;
@@ -42,8 +40,7 @@ final class Backup implements AutoCloseable {
 
     private final Set<String> unknown = new HashSet<>();
     private final long first;
-    private final Thread sender = new Thread(this::keepSending, "sends during the backup");
-    private volatile boolean copied;
+    private final ClientThreads sender = new ClientThreads();
 
     Backup(Path run, Cluster cluster, Random random, ChaosLog log) {
         this.run = run;
@@ -60,14 +57,7 @@ final class Backup implements AutoCloseable {
             send();
             return acknowledged.size() >= REQUIRED_MESSAGES;
         });
-        sender.start();
-    }
-
-    private void keepSending() {
-        while (!copied) {
-            send();
-            Clients.pause(50);
-        }
+        sender.repeat("sends during the backup", 50, this::send);
     }
 
     private void send() {
@@ -76,7 +66,7 @@ final class Backup implements AutoCloseable {
             Response response = cluster.any().request("POST", queue + "/messages", text, TIMEOUT_MILLIS);
             if (response.status() == 201) {
                 acknowledged.add(text);
-            } else if (!response.body().contains("\"urn:raftqueue:not-applied:")) {
+            } else if (!response.isNotApplied()) {
                 unknown.add(text);
             }
         } catch (HttpConnection.NotConnectedException e) {
@@ -96,8 +86,7 @@ final class Backup implements AutoCloseable {
      * describes.
      */
     void restore(Duration timeout) throws IOException, InterruptedException {
-        copied = true;
-        sender.join();
+        sender.stop();
         int used = originals.size() / 2 + 1;
         verify(copies.get(random.nextInt(copies.size())));
         Files.createDirectories(run.resolve("scratch"));
@@ -185,14 +174,13 @@ final class Backup implements AutoCloseable {
 
     /** Checks that the queue shared by the other clients has no duplicates. */
     private static void checkNoDuplicates(NodeSlot place) throws IOException {
-        Set<String> values = new HashSet<>();
+        Set<Long> values = new HashSet<>();
         Response response;
         do {
             response = place.request("POST", "/queues/default/receive?max=100", TIMEOUT_MILLIS);
-            Matcher value = VALUE.matcher(response.body());
-            while (value.find()) {
-                if (!values.add(value.group(1))) {
-                    throw new NotRecoveredException("duplicate in the restored cluster: " + value.group(1));
+            for (long value : response.numbers()) {
+                if (!values.add(value)) {
+                    throw new NotRecoveredException("duplicate in the restored cluster: " + value);
                 }
             }
         } while (response.status() == 200);
@@ -200,10 +188,7 @@ final class Backup implements AutoCloseable {
 
     @Override
     public void close() throws IOException, InterruptedException {
-        copied = true;
-        if (sender.isAlive()) {
-            sender.join();
-        }
+        sender.stop();
         for (Path copy : copies) {
             Processes.delete(copy);
         }

@@ -1,7 +1,6 @@
 package io.raftqueue.system.chaos;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.system.chaos.Cluster.NotRecoveredException;
 import io.raftqueue.system.faults.NetworkLab;
 import io.raftqueue.system.harness.HttpConnection;
@@ -11,11 +10,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -25,9 +20,6 @@ import java.util.stream.Stream;
 final class FinalChecks {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final int RESPONSE_TIMEOUT_MILLIS = 60_000;
-    private static final String NOT_YET = "the hash does not cover the last entry yet";
-    private static final Pattern VALUE = Pattern.compile("\"content\":\"([0-9]+)\"");
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     private final Path run;
     private final Cluster cluster;
@@ -62,8 +54,9 @@ final class FinalChecks {
         cluster.await(
                 "the same state hash at the same index everywhere",
                 TIMEOUT,
-                () -> hashes().size() == 1 && !hashes().contains(NOT_YET) && cluster.isSettled());
-        log.info("state hashes are equal: " + hashes());
+                () -> cluster.stats().hasEqualState() && cluster.isSettled());
+        log.info("state hashes are equal: "
+                + cluster.members().get(0).stats().path("state_hash").asText());
         new IdleMembers(cluster, lab, log, settings).check();
     }
 
@@ -90,11 +83,9 @@ final class FinalChecks {
                 long called = System.nanoTime();
                 Response response = connection.exchange(
                         "POST", "/queues/default/receive?max=100&timeout=30s", "", RESPONSE_TIMEOUT_MILLIS);
-                Matcher value = VALUE.matcher(response.body());
+
                 if (response.status() == 200) {
-                    List<Long> values = value.results()
-                            .map(found -> Long.valueOf(found.group(1)))
-                            .toList();
+                    List<Long> values = response.numbers();
                     history.took(number, values.get(0));
                     history.tookAdditional(called, values.subList(1, values.size()));
                 } else if (response.status() == 204) {
@@ -111,9 +102,8 @@ final class FinalChecks {
     private boolean deleteOtherQueues() throws IOException {
         NodeSlot slot = cluster.any();
         List<String> names = new ArrayList<>();
-        for (JsonNode queue : JSON.readTree(
-                        slot.request("GET", "/queues", RESPONSE_TIMEOUT_MILLIS).body())
-                .path("queues")) {
+        for (JsonNode queue :
+                slot.request("GET", "/queues", RESPONSE_TIMEOUT_MILLIS).json().path("queues")) {
             names.add(queue.path("name").asText());
         }
         names.remove("default");
@@ -121,21 +111,5 @@ final class FinalChecks {
             slot.request("DELETE", "/queues/" + name, RESPONSE_TIMEOUT_MILLIS);
         }
         return names.isEmpty();
-    }
-
-    private Set<String> hashes() {
-        Set<String> hashes = new HashSet<>();
-        for (NodeSlot slot : cluster.members()) {
-            JsonNode stats = slot.stats();
-            boolean upToDate = stats.path("state_hash_index")
-                    .asText()
-                    .equals(stats.path("last_log_index").asText());
-            hashes.add(
-                    upToDate
-                            ? stats.path("state_hash_index").asText() + " "
-                                    + stats.path("state_hash").asText()
-                            : NOT_YET);
-        }
-        return hashes;
     }
 }

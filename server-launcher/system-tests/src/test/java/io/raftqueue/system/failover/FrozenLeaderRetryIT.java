@@ -1,5 +1,7 @@
 package io.raftqueue.system.failover;
 
+import static io.raftqueue.system.harness.NodeProcess.assertStatus;
+import static io.raftqueue.system.harness.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -12,9 +14,10 @@ import io.raftqueue.Role;
 import io.raftqueue.server.client.NodeClient.Response;
 import io.raftqueue.simulation.FifoChecker;
 import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.Processes;
-import io.raftqueue.system.harness.ThreeNodeCluster;
+import io.raftqueue.system.harness.ProcessCluster;
+import io.raftqueue.system.harness.ThreeNodeFixture;
 import io.raftqueue.system.harness.Timings;
+import io.raftqueue.system.traffic.ClientThreads;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -28,10 +31,6 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -39,7 +38,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * The leader is frozen (SIGSTOP) with calls in flight on every member, some of which time out. The library retries them
@@ -51,7 +49,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * <p>Runs two rounds by default; use {@code -Dqueue.drill.rounds=200} for a long run.
  */
 @Tag("gate")
-class FrozenLeaderRetryIT {
+class FrozenLeaderRetryIT extends ThreeNodeFixture {
     private static final int ROUNDS = Integer.getInteger("queue.drill.rounds", 2);
     private static final long SEED = Long.getLong("queue.seed", 1);
     private static final Duration SHORT = Duration.ofMillis(300);
@@ -61,9 +59,6 @@ class FrozenLeaderRetryIT {
     private static final Duration HTTP_GRACE = Duration.ofSeconds(5);
 
     private static final int CONCURRENT_SENDS = 16;
-
-    @RegisterExtension
-    final Processes processes = new Processes();
 
     private final FifoChecker history = new FifoChecker();
     /** Sends with an unknown outcome, and the error of each. Guarded by history. */
@@ -88,14 +83,12 @@ class FrozenLeaderRetryIT {
     private final AtomicInteger sendsInFlight = new AtomicInteger();
     private final AtomicInteger takesInFlight = new AtomicInteger();
     private final List<RaftNode> embedded = new ArrayList<>();
-    private final ExecutorService threads = Executors.newCachedThreadPool();
 
-    private final ThreeNodeCluster cluster = new ThreeNodeCluster(processes);
     private final NodeProcess[] jars = new NodeProcess[2];
 
     @AfterEach
     void closeAll() {
-        threads.shutdownNow();
+
         embedded.forEach(RaftNode::close);
     }
 
@@ -109,7 +102,7 @@ class FrozenLeaderRetryIT {
 
         for (int round = 0; round < ROUNDS; round++) {
             NodeProcess leader = awaitExternalLeader();
-            var clients = new Clients(random.nextLong());
+            ClientThreads clients = startClients(new Random(random.nextLong()));
             clients.pause(50 + random.nextInt(100));
             leader.freeze();
             long frozen = System.nanoTime();
@@ -117,8 +110,7 @@ class FrozenLeaderRetryIT {
             takesCaught += takesInFlight.get() > 0 ? 1 : 0;
             long before = acknowledged.get()
                     + 3L * CONCURRENT_SENDS; // allows for sends that are committed but not yet reported
-            await("acknowledged by the next leader, round " + round + ", seed " + SEED)
-                    .atMost(NodeProcess.TIMEOUT)
+            eventually("acknowledged by the next leader, round " + round + ", seed " + SEED)
                     .pollInterval(Duration.ofMillis(5))
                     .until(() -> acknowledged.get() > before);
             failoverTimes.addSince(frozen);
@@ -129,7 +121,7 @@ class FrozenLeaderRetryIT {
                 frozenPastGrace.add(frozenSend);
             }
             clients.pause(random.nextInt(300));
-            clients.stop();
+            stopClients(clients);
             if ((round + 1) % 20 == 0 || round + 1 == ROUNDS) {
                 drainAndCheck();
                 System.out.printf(
@@ -169,8 +161,9 @@ class FrozenLeaderRetryIT {
     }
 
     private void start() {
+        cluster.useFixedMembers();
         for (int i = 0; i < 2; i++) {
-            jars[i] = cluster.start(i, cluster.membersCommandLine(i));
+            jars[i] = cluster.start(i);
         }
         startEmbedded();
         for (NodeProcess jar : jars) {
@@ -180,7 +173,7 @@ class FrozenLeaderRetryIT {
 
     private void startEmbedded() {
         embedded.add(RaftNode.builder()
-                .id(ThreeNodeCluster.id(2))
+                .id(ProcessCluster.id(2))
                 .members(cluster.members().split(",", -1))
                 .directory(cluster.directory(2))
                 .start());
@@ -201,7 +194,7 @@ class FrozenLeaderRetryIT {
     private NodeProcess awaitExternalLeader() throws InterruptedException {
         while (true) {
             node().awaitReady(NodeProcess.TIMEOUT);
-            await("all follow one leader").atMost(NodeProcess.TIMEOUT).until(() -> {
+            eventually("all follow one leader").until(() -> {
                 String leader = node().status().leaderId();
                 return leader != null
                         && jars[0].stat("leader").equals(leader)
@@ -215,48 +208,27 @@ class FrozenLeaderRetryIT {
         }
     }
 
-    /** Producers and consumers on every member, for one round. */
-    private final class Clients {
-        private final CountDownLatch stop = new CountDownLatch(1);
-        private final List<Future<?>> running = new ArrayList<>();
-
-        Clients(long seed) {
-            var sends = new Semaphore(CONCURRENT_SENDS);
-            var random = new Random(seed);
-            run(1, () -> {
-                sends.acquire();
-                sendEmbedded(random.nextBoolean() ? SHORT : LONG, sends);
-                return null;
-            });
-            run(2, () -> take(() -> queue().poll()));
-            for (NodeProcess jar : jars) {
-                run(3, () -> sendOverHttp(jar, random.nextBoolean() ? SHORT : LONG));
-                run(4, () -> take(() -> number(jar.get("/recieve?timeout=60s"))));
-            }
+    /** Starts producers and consumers on every member, for one round. */
+    private ClientThreads startClients(Random random) {
+        ClientThreads clients = processes.register(new ClientThreads());
+        var sends = new Semaphore(CONCURRENT_SENDS);
+        clients.repeat("embedded sender", 1, () -> {
+            sends.acquire();
+            sendEmbedded(random.nextBoolean() ? SHORT : LONG, sends);
+        });
+        clients.repeat("embedded taker", 2, () -> take(() -> queue().poll()));
+        for (NodeProcess jar : jars) {
+            clients.repeat("sender", 3, () -> sendOverHttp(jar, random.nextBoolean() ? SHORT : LONG));
+            clients.repeat("taker", 4, () -> take(() -> number(jar.get("/recieve?timeout=60s"))));
         }
+        return clients;
+    }
 
-        private void run(int pauseMillis, Callable<?> call) {
-            running.add(threads.submit(() -> {
-                while (!stop.await(pauseMillis, TimeUnit.MILLISECONDS)) {
-                    call.call();
-                }
-                return null;
-            }));
-        }
-
-        void pause(int millis) throws InterruptedException {
-            stop.await(millis, TimeUnit.MILLISECONDS);
-        }
-
-        void stop() throws Exception {
-            stop.countDown();
-            for (Future<?> client : running) {
-                client.get(NodeProcess.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
-            }
-            await("every send has completed").atMost(LONG.plusSeconds(10)).until(() -> sendsInFlight.get() == 0);
-            for (int member = 0; member < 3; member++) {
-                sendBarrier(member);
-            }
+    private void stopClients(ClientThreads clients) throws Exception {
+        clients.stop();
+        await("every send has completed").atMost(LONG.plusSeconds(10)).until(() -> sendsInFlight.get() == 0);
+        for (int member = 0; member < 3; member++) {
+            sendBarrier(member);
         }
     }
 
@@ -271,7 +243,7 @@ class FrozenLeaderRetryIT {
             } else if (failure instanceof NoLeaderException || failure instanceof OverloadedException) {
                 recordRejected(value);
             } else if (failure instanceof OutcomeUnknownException) {
-                recordUnknown(value, called, ThreeNodeCluster.id(2) + " returned " + failure);
+                recordUnknown(value, called, ProcessCluster.id(2) + " returned " + failure);
             } else {
                 unexpectedFailures.add(failure);
             }
@@ -293,7 +265,7 @@ class FrozenLeaderRetryIT {
             case 201 -> recordSent(value, called);
             case 429, 503 -> recordRejected(value);
             case 504 ->
-                recordUnknown(value, called, ThreeNodeCluster.id(jar == jars[0] ? 0 : 1) + " returned " + response);
+                recordUnknown(value, called, ProcessCluster.id(jar == jars[0] ? 0 : 1) + " returned " + response);
             default -> throw new AssertionError(response);
         }
         return response;
@@ -336,7 +308,7 @@ class FrozenLeaderRetryIT {
     }
 
     private static Long number(Response response) {
-        assertThat(response.status()).as(response.body()).isEqualTo(200);
+        assertStatus(200, response);
         return response.messageId().isEmpty()
                 ? null
                 : response.json().path("Data").asLong();
@@ -378,7 +350,7 @@ class FrozenLeaderRetryIT {
                 history.foundEmpty(called, returned);
                 return false;
             }
-            assertThat(response.status()).as(response.body()).isEqualTo(200);
+            assertStatus(200, response);
             response.json().path("messages").forEach(message -> {
                 history.taken(message.path("payload").asLong(), called, returned);
                 delivered.add(message.path("payload").asLong());

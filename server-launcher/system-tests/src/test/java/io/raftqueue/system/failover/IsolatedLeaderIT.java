@@ -1,15 +1,19 @@
 package io.raftqueue.system.failover;
 
+import static io.raftqueue.system.harness.NodeProcess.assertStatus;
+import static io.raftqueue.system.harness.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.server.client.NodeClient.Response;
 import io.raftqueue.simulation.Prerequisites;
 import io.raftqueue.system.faults.NetworkLab;
+import io.raftqueue.system.harness.ClusterStats;
 import io.raftqueue.system.harness.Launch;
 import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.Processes;
-import io.raftqueue.system.harness.ThreeNodeCluster;
+import io.raftqueue.system.harness.ProcessCluster;
+import io.raftqueue.system.harness.ProcessFixture;
+import io.raftqueue.system.traffic.ClientThreads;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -18,17 +22,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * A leader that is partitioned from both followers but reachable by clients must never acknowledge a write or serve a
@@ -36,11 +35,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * seconds by default; use {@code -Dqueue.drill.seconds=30} for a long run. Requires root.
  */
 @Tag("machine")
-class IsolatedLeaderIT {
+class IsolatedLeaderIT extends ProcessFixture {
     private static final int SECONDS = Integer.getInteger("queue.drill.seconds", 4);
-
-    @RegisterExtension
-    final Processes processes = new Processes();
 
     private interface Request {
         Response to(NodeProcess node) throws Exception;
@@ -70,7 +66,7 @@ class IsolatedLeaderIT {
 
     private Response send(NodeProcess node) throws Exception {
         String content = "isolated " + numbers.incrementAndGet();
-        Response response = node.post("/send?timeout=1s", ThreeNodeCluster.comment(content));
+        Response response = node.post("/send?timeout=1s", ProcessCluster.comment(content));
         sends.put(content, response.status());
         return response;
     }
@@ -79,16 +75,14 @@ class IsolatedLeaderIT {
     void servesNothingOverHttp() throws Exception {
         try (var lab = NetworkLab.open(3)) {
             Prerequisites.require(lab.canCut(), lab.describe());
-            var cluster = new ThreeNodeCluster(processes, lab).startAll();
+            var cluster = new ProcessCluster(processes, lab).startAll();
             int leader = cluster.leader();
-            assertThat(cluster.node(leader).post("/queues/empty/messages", "x").status())
-                    .isEqualTo(201);
-            assertThat(cluster.node(leader).post("/queues/empty/receive", "").status())
-                    .isEqualTo(200);
+            assertStatus(201, cluster.node(leader).post("/queues/empty/messages", "x"));
+            assertStatus(200, cluster.node(leader).post("/queues/empty/receive", ""));
             var expected = new ArrayList<String>();
             for (int i = 0; i < 5; i++) {
                 expected.add("before " + i);
-                assertThat(cluster.send(leader, "before " + i).status()).isEqualTo(201);
+                cluster.store(leader, "before " + i);
             }
 
             lab.isolate(leader);
@@ -112,24 +106,19 @@ class IsolatedLeaderIT {
      * Returns the requests that the leader served after it was isolated. Checks that the other nodes serve in the
      * meantime.
      */
-    private List<String> requestWhileIsolated(ThreeNodeCluster cluster, int leader, List<String> expected)
+    private List<String> requestWhileIsolated(ProcessCluster cluster, int leader, List<String> expected)
             throws Exception {
         Set<String> served = ConcurrentHashMap.newKeySet();
-        var stop = new CountDownLatch(1);
-        ExecutorService clients = Executors.newCachedThreadPool();
-        List<Future<?>> running = new ArrayList<>();
+        ClientThreads clients = processes.register(new ClientThreads());
         requests()
-                .forEach((name, request) -> running.add(clients.submit(() -> {
-                    while (!stop.await(10, TimeUnit.MILLISECONDS)) {
-                        Response response = request.to(cluster.node(leader));
-                        if (response.status() != 503 && response.status() != 504) {
-                            served.add(name + ": " + response);
-                        }
+                .forEach((name, request) -> clients.repeat(name, 10, () -> {
+                    Response response = request.to(cluster.node(leader));
+                    if (response.status() != 503 && response.status() != 504) {
+                        served.add(name + ": " + response);
                     }
-                    return null;
-                })));
+                }));
         long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS);
-        for (int i = 0; System.nanoTime() < until; i++, stop.await(20, TimeUnit.MILLISECONDS)) {
+        for (int i = 0; System.nanoTime() < until; i++, clients.pause(20)) {
             int other = (leader + 1 + i % 2) % 3;
             assertThat(cluster.send(other, "meanwhile " + i).status())
                     .as("the others serve")
@@ -137,11 +126,7 @@ class IsolatedLeaderIT {
             expected.add("meanwhile " + i);
             assertThat(cluster.receive(other)).as("the others serve").isEqualTo(expected.remove(0));
         }
-        stop.countDown();
-        for (Future<?> client : running) {
-            client.get(30, TimeUnit.SECONDS);
-        }
-        clients.shutdown();
+        clients.stop();
         return List.copyOf(served);
     }
 
@@ -149,8 +134,8 @@ class IsolatedLeaderIT {
      * Drains at the healed node, because messages it took for timed-out callers go to its next callers. A final send
      * orders the drain after its pending calls.
      */
-    private static List<String> drainWhenHealed(ThreeNodeCluster cluster, int healed) throws Exception {
-        assertThat(cluster.send(healed, "last").status()).isEqualTo(201);
+    private static List<String> drainWhenHealed(ProcessCluster cluster, int healed) throws Exception {
+        cluster.store(healed, "last");
         List<String> all = cluster.drain(healed);
         assertThat(all.remove("last")).isTrue();
         return all;
@@ -170,16 +155,15 @@ class IsolatedLeaderIT {
             for (NodeProcess node : nodes) {
                 awaitSuccessfulCalls(node, 0);
             }
-            NodeProcess leader = await("a leader")
-                    .atMost(NodeProcess.TIMEOUT)
-                    .until(() -> leader(nodes), Optional::isPresent)
+            int isolated = eventually("a leader")
+                    .until(() -> ClusterStats.of(nodes).newestLeader(), Optional::isPresent)
                     .orElseThrow();
+            NodeProcess leader = nodes.get(isolated);
 
-            lab.isolate(nodes.indexOf(leader));
+            lab.isolate(isolated);
             long cut = System.currentTimeMillis();
-            new CountDownLatch(1).await(SECONDS, TimeUnit.SECONDS);
-            await("every method is refused")
-                    .atMost(NodeProcess.TIMEOUT)
+            TimeUnit.SECONDS.sleep(SECONDS);
+            eventually("every method is refused")
                     .untilAsserted(() -> assertThat(calls(leader, "refused")
                                     .filter(c -> c.began > cut)
                                     .map(Call::method))
@@ -217,14 +201,5 @@ class IsolatedLeaderIT {
                         .map(Call::method)
                         .collect(Collectors.toSet())
                         .containsAll(ALL));
-    }
-
-    private static Optional<NodeProcess> leader(List<NodeProcess> nodes) throws InterruptedException {
-        for (NodeProcess node : nodes) {
-            if (node.stat("state").equals("Leader")) {
-                return Optional.of(node);
-            }
-        }
-        return Optional.empty();
     }
 }

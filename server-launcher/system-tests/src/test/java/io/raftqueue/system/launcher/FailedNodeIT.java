@@ -4,38 +4,33 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.simulation.Prerequisites;
+import io.raftqueue.simulation.SystemCommand;
 import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.Processes;
-import io.raftqueue.system.harness.ThreeNodeCluster;
-import java.io.IOException;
+import io.raftqueue.system.harness.ProcessCluster;
+import io.raftqueue.system.harness.ProcessFixture;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * A node that can no longer write reports the failure, stays up for ten seconds so that monitoring sees it, and exits
  * with 1.
  */
 @EnabledOnOs(OS.LINUX)
-class FailedNodeIT {
-    @RegisterExtension
-    final Processes processes = new Processes();
+class FailedNodeIT extends ProcessFixture {
 
     @Test
     @Tag("slow")
     void writeErrorIsReportedBeforeExit() throws Exception {
-        NodeProcess node =
-                processes.start("-leader -id=node01 -dir=./tmp/node01 -raddr=localhost:%d -haddr=localhost:%d"
-                        .formatted(processes.freePort(), processes.freePort()));
-        node.awaitLine("node01 is leader of cluster .*");
-        node.post("/send", ThreeNodeCluster.comment("stored"));
-        Prerequisites.require(failAllWrites(node), "prlimit");
+        NodeProcess node = processes.startSingleNode();
+        node.send("stored");
+        // Makes every write beyond the first byte of a file fail in this process.
+        SystemCommand.run(Prerequisites.executable("prlimit"), "--fsize=1:1", "--pid=" + node.pid());
 
         long failedAt = System.nanoTime();
-        int status = node.post("/send?timeout=2s", ThreeNodeCluster.comment("not stored"))
+        int status = node.post("/send?timeout=2s", ProcessCluster.comment("not stored"))
                 .status();
 
         assertThat(status).isIn(503, 504);
@@ -46,17 +41,5 @@ class FailedNodeIT {
                 .as("time for monitoring to see the failure")
                 .isGreaterThan(Duration.ofSeconds(9));
         assertThat(node.err()).anyMatch(line -> line.contains("node01 stopped: "));
-    }
-
-    /** Makes every write beyond the first byte of a file fail in this process. Returns whether that worked. */
-    private static boolean failAllWrites(NodeProcess node) throws InterruptedException {
-        try {
-            return new ProcessBuilder("prlimit", "--fsize=1:1", "--pid=" + node.pid())
-                            .start()
-                            .waitFor()
-                    == 0;
-        } catch (IOException e) {
-            return false;
-        }
     }
 }

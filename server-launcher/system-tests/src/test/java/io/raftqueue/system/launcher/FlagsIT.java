@@ -1,16 +1,18 @@
 package io.raftqueue.system.launcher;
 
+import static io.raftqueue.system.harness.NodeProcess.assertStatus;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
-import io.raftqueue.server.Main;
+import io.raftqueue.server.client.CommandRun;
 import io.raftqueue.server.client.terminal.CommandFailure;
+import io.raftqueue.system.harness.Launch;
 import io.raftqueue.system.harness.NodeProcess;
+import io.raftqueue.system.harness.NodeSpec;
+import io.raftqueue.system.harness.ProcessFixture;
 import io.raftqueue.system.harness.Processes;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -27,19 +29,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Tests every invalid command line, environment and directory in bad-input-flags.tsv. Rows that open a directory, and
  * the first row of each exit code, run the real jar. The rest run in-process, because a JVM for each would take a
  * minute and give the same result.
  */
-class FlagsIT {
+class FlagsIT extends ProcessFixture {
     /** Number of rows run concurrently; many of them start a JVM. */
     private static final int PARALLEL = 2;
-
-    @RegisterExtension
-    final Processes processes = new Processes();
 
     private final Map<String, String> placeholders = new HashMap<>();
 
@@ -71,8 +69,7 @@ class FlagsIT {
 
             assertThat(problems).isEmpty();
             assertThat(results).hasSizeGreaterThanOrEqualTo(40);
-            assertThat(live.post("/send", "{\"content\":\"still here\"}").status())
-                    .isEqualTo(201);
+            assertStatus(201, live.post("/send", "{\"content\":\"still here\"}"));
             assertThat(live.get("/recieve").body()).isEqualTo("{\"Data\":{\"content\":\"still here\"}}\n");
         } finally {
             rows.shutdownNow();
@@ -81,43 +78,33 @@ class FlagsIT {
     }
 
     private NodeProcess prepare(int foreignPort) throws Exception {
-        int raft = processes.freePort();
-        int http = processes.freePort();
         Path directory = processes.directory();
-        NodeProcess live = processes.start("-leader -id=live -dir=%s/live -raddr=localhost:%d -haddr=localhost:%d"
-                .formatted(directory, raft, http));
+        NodeProcess live = processes.start(
+                "-leader " + NodeSpec.onFreePorts("live", directory + "/live").flags());
         placeholders.put("live.dir", directory + "/live");
-        placeholders.put("live.raft", Integer.toString(raft));
-        placeholders.put("live.http", Integer.toString(http));
+        placeholders.put("live.raft", port(live.raftAddress()));
+        placeholders.put("live.http", port(live.http().toString()));
 
-        int stoppedRaft = processes.freePort();
-        NodeProcess stopped =
-                processes.start("-leader -id=stopped -dir=%s/stopped -raddr=localhost:%d -haddr=localhost:%d"
-                        .formatted(directory, stoppedRaft, processes.freePort()));
-        stopped.awaitLine("stopped is leader of cluster .*");
+        NodeProcess stopped = processes.start("-leader "
+                + NodeSpec.onFreePorts("stopped", directory + "/stopped").flags());
+        stopped.awaitLeadership();
         assertThat(stopped.terminate()).isZero();
-        placeholders.put("stopped.raft", Integer.toString(stoppedRaft));
+        placeholders.put("stopped.raft", port(stopped.raftAddress()));
 
-        Path newer = copy(directory.resolve("stopped"), directory.resolve("newer"));
+        Path newer = Processes.copy(directory.resolve("stopped"), directory.resolve("newer"));
         Files.writeString(newer.resolve("FORMAT"), "raftqueue-data 99\n");
         placeholders.put("newer.dir", newer.toString());
-        Path damaged = copy(directory.resolve("stopped"), directory.resolve("damaged"));
+        Path damaged = Processes.copy(directory.resolve("stopped"), directory.resolve("damaged"));
         Files.writeString(damaged.resolve("node.id"), "no identity");
         placeholders.put("damaged.dir", damaged.toString());
         placeholders.put(
                 "file.dir", Files.writeString(directory.resolve("file"), "x").toString());
         placeholders.put("alien.http", Integer.toString(foreignPort));
-        return live.awaitLine("live is leader of cluster .*");
+        return live.awaitLeadership();
     }
 
-    private static Path copy(Path directory, Path target) throws IOException {
-        Files.createDirectory(target);
-        try (Stream<Path> files = Files.list(directory)) {
-            for (Path file : files.toList()) {
-                Files.copy(file, target.resolve(file.getFileName()));
-            }
-        }
-        return target;
+    private static String port(String address) {
+        return address.substring(address.indexOf(':') + 1);
     }
 
     private List<String> run(Row row, boolean jar) throws IOException, InterruptedException {
@@ -127,7 +114,8 @@ class FlagsIT {
             Path stopped = processes.directory().resolve("stopped");
             values.put(
                     "stopped.dir",
-                    copy(stopped, Path.of(stopped + "-" + row.number())).toString());
+                    Processes.copy(stopped, Path.of(stopped + "-" + row.number()))
+                            .toString());
         }
         values.put("raft", Integer.toString(processes.freePort()));
         values.put("http", Integer.toString(processes.freePort()));
@@ -153,22 +141,15 @@ class FlagsIT {
     }
 
     private CommandResult runJar(String arguments, Map<String, String> environment) throws InterruptedException {
-        try (NodeProcess process = NodeProcess.start(processes.directory(), arguments, environment)) {
+        try (NodeProcess process = NodeProcess.start(
+                processes.directory(), arguments, Launch.plain().with(environment))) {
             return new CommandResult(process.awaitExit(), process.out(), process.err());
         }
     }
 
     private static CommandResult runInProcess(String arguments, Map<String, String> environment) {
-        var out = new StringWriter();
-        var err = new StringWriter();
-        int exitCode = Main.commandLine(environment)
-                .setOut(new PrintWriter(out, true))
-                .setErr(new PrintWriter(err, true))
-                .execute(arguments.isEmpty() ? new String[0] : arguments.split(" +"));
-        return new CommandResult(
-                exitCode,
-                out.toString().lines().toList(),
-                err.toString().lines().toList());
+        CommandRun run = CommandRun.queue(environment, arguments.isEmpty() ? new String[0] : arguments.split(" +"));
+        return new CommandResult(run.code(), run.lines(), run.err().lines().toList());
     }
 
     private static String fill(String text, Map<String, String> values) {

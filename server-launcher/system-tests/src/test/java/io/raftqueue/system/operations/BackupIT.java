@@ -1,16 +1,16 @@
 package io.raftqueue.system.operations;
 
+import static io.raftqueue.system.harness.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.raftqueue.server.client.NodeClient.Response;
 import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.Processes;
-import io.raftqueue.system.harness.ThreeNodeCluster;
+import io.raftqueue.system.harness.NodeSpec;
+import io.raftqueue.system.harness.ThreeNodeFixture;
+import io.raftqueue.system.traffic.ClientThreads;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -19,53 +19,24 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Runs {@code queue backup} on a cluster under load, then {@code queue restore} into a new cluster. */
 @Tag("campaign")
-class BackupIT {
+class BackupIT extends ThreeNodeFixture {
     private static final int SENDERS = 40;
     private static final int PER_SECOND = 1_000;
     private static final String ORDERS = "/queues/orders";
 
-    @RegisterExtension
-    final Processes processes = new Processes();
-
     private final NavigableMap<Long, String> acknowledged = new ConcurrentSkipListMap<>();
     private final Set<Long> taken = ConcurrentHashMap.newKeySet();
-    private volatile boolean stopped;
 
-    private void send(NodeProcess node, int sender) {
-        long due = System.nanoTime();
-        for (int i = 0; !stopped; i++) {
-            String message = sender + "-" + i;
-            try {
-                Response response = node.post(ORDERS + "/messages", message);
-                if (response.status() == 201) {
-                    acknowledged.put(response.json().path("id").asLong(), message);
-                }
-                due += TimeUnit.SECONDS.toNanos(SENDERS) / PER_SECOND;
-                TimeUnit.NANOSECONDS.sleep(due - System.nanoTime());
-            } catch (IOException e) {
-                throw new java.io.UncheckedIOException(e);
-            } catch (InterruptedException e) {
-                return;
-            }
-        }
-    }
-
-    private void take(NodeProcess node) {
-        try {
-            while (!stopped) {
-                for (long id : receive(node, 20).keySet()) {
-                    taken.add(id);
-                }
-                TimeUnit.MILLISECONDS.sleep(50);
-            }
-        } catch (IOException | InterruptedException e) {
-            throw new IllegalStateException(e);
+    private void send(NodeProcess node, String message) throws IOException, InterruptedException {
+        Response response = node.post(ORDERS + "/messages", message);
+        if (response.status() == 201) {
+            acknowledged.put(response.json().path("id").asLong(), message);
         }
     }
 
@@ -80,35 +51,31 @@ class BackupIT {
 
     @Test
     void restoresMessagesAcknowledgedBeforeBackupInOrder() throws Exception {
-        var cluster = new ThreeNodeCluster(processes).startAll();
-        List<Thread> clients = new ArrayList<>();
+        cluster.startAll();
+        ClientThreads clients = processes.register(new ClientThreads());
+        var numbers = new AtomicLong();
+        long periodNanos = TimeUnit.SECONDS.toNanos(SENDERS) / PER_SECOND;
         for (int i = 0; i < SENDERS; i++) {
-            int sender = i;
-            clients.add(new Thread(() -> send(cluster.node(sender % 3), sender)));
+            NodeProcess node = cluster.node(i % 3);
+            clients.repeatEvery("sender" + i, periodNanos, () -> send(node, "order " + numbers.incrementAndGet()));
         }
-        clients.add(new Thread(() -> take(cluster.node(1))));
-        clients.forEach(Thread::start);
-        await().atMost(NodeProcess.TIMEOUT).until(() -> acknowledged.size() > 3_000);
+        clients.repeat(
+                "taker", 50, () -> taken.addAll(receive(cluster.node(1), 20).keySet()));
+        eventually().until(() -> acknowledged.size() > 3_000);
 
         Map<Long, String> before = Map.copyOf(acknowledged);
-        NodeProcess backup = processes.start("backup shop.backup --server=" + cluster.httpAddress(2));
-        assertThat(backup.awaitExit()).as("%s", backup).isZero();
+        processes.run("backup shop.backup --server=" + cluster.httpAddress(2));
         int during = acknowledged.size();
-        await().atMost(NodeProcess.TIMEOUT).until(() -> acknowledged.size() > during + 500);
-        stopped = true;
-        for (Thread client : clients) {
-            client.join();
-        }
+        eventually().until(() -> acknowledged.size() > during + 500);
+        clients.stop();
 
-        NodeProcess restore = processes.start("restore shop.backup restored");
-        assertThat(restore.awaitExit()).as("%s", restore).isZero();
-        String members = "new01=localhost:%d,new02=localhost:%d".formatted(processes.freePort(), processes.freePort());
-        NodeProcess first = processes.start(
-                "-id=new01 -dir=restored -haddr=localhost:" + processes.freePort() + " -members=" + members);
-        NodeProcess second = processes.start(
-                "-id=new02 -dir=second -haddr=localhost:" + processes.freePort() + " -members=" + members);
-        await().atMost(NodeProcess.TIMEOUT).until(() -> ThreeNodeCluster.voters(first) == 2);
-        await().atMost(NodeProcess.TIMEOUT).until(() -> ThreeNodeCluster.voters(second) == 2);
+        processes.run("restore shop.backup restored");
+        List<NodeSpec> members =
+                List.of(NodeSpec.onFreePorts("new01", "restored"), NodeSpec.onFreePorts("new02", "second"));
+        NodeProcess first = processes.start(members.get(0).flagsAmong(members));
+        NodeProcess second = processes.start(members.get(1).flagsAmong(members));
+        first.awaitVoters(2);
+        second.awaitVoters(2);
         long sentLater =
                 first.post(ORDERS + "/messages", "later").json().path("id").asLong();
 

@@ -1,13 +1,12 @@
 package io.raftqueue.system.traffic;
 
-import static org.awaitility.Awaitility.await;
+import static io.raftqueue.system.harness.Waits.eventually;
 
 import io.raftqueue.simulation.FifoChecker;
 import io.raftqueue.system.harness.HttpConnection;
 import io.raftqueue.system.harness.HttpConnection.NotConnectedException;
 import io.raftqueue.system.harness.HttpConnection.Response;
-import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.ThreeNodeCluster;
+import io.raftqueue.system.harness.ProcessCluster;
 import java.io.Closeable;
 import java.io.IOException;
 import java.time.Duration;
@@ -17,12 +16,8 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * Two producers and six mostly long-polling consumers on each of three nodes. They verify the graceful shutdown
@@ -46,7 +41,6 @@ public final class LongPollClients implements Closeable {
             "POST /queues/default/receive?wait=3s&max=3",
             "POST /queues/default/receive?wait=100ms",
             "POST /queues/default/receive?max=3");
-    private static final Pattern NUMBER = Pattern.compile("\"content\":\"([0-9]+)\"");
 
     /** A client call and its start time. */
     public record Call(int node, String request, long called) {}
@@ -60,7 +54,7 @@ public final class LongPollClients implements Closeable {
         }
     }
 
-    private final ThreeNodeCluster cluster;
+    private final ProcessCluster cluster;
     private final long seed;
     private final FifoChecker history = new FifoChecker();
     private final AtomicLong numbers = new AtomicLong();
@@ -69,81 +63,55 @@ public final class LongPollClients implements Closeable {
     private final ConcurrentLinkedQueue<String> errors = new ConcurrentLinkedQueue<>();
     private final AtomicIntegerArray stops = new AtomicIntegerArray(3);
     private final AtomicIntegerArray served = new AtomicIntegerArray(3);
-    private final CountDownLatch stopSending = new CountDownLatch(1);
-    private final CountDownLatch stopTaking = new CountDownLatch(1);
-    private final List<Thread> senders = new ArrayList<>();
-    private final List<Thread> takers = new ArrayList<>();
+    private final ClientThreads senders = new ClientThreads();
+    private final ClientThreads takers = new ClientThreads();
+    private final List<HttpConnection> connections = new ArrayList<>();
     private volatile boolean quiet;
 
-    private LongPollClients(ThreeNodeCluster cluster, long seed) {
+    private LongPollClients(ProcessCluster cluster, long seed) {
         this.cluster = cluster;
         this.seed = seed;
     }
 
-    public static LongPollClients start(ThreeNodeCluster cluster, long seed) {
+    public static LongPollClients start(ProcessCluster cluster, long seed) {
         var clients = new LongPollClients(cluster, seed);
         for (int node = 0; node < 3; node++) {
             for (int i = 0; i < SENDERS; i++) {
-                clients.senders.add(clients.new Client(node, i, clients.stopSending).start(Client::send));
+                clients.senders.repeat("sender", SEND_PERIOD_MILLIS, clients.new Client(node, i)::send);
             }
             for (int i = 0; i < TAKERS; i++) {
-                clients.takers.add(clients.new Client(node, SENDERS + i, clients.stopTaking).start(Client::take));
+                clients.takers.repeat("taker", 0, clients.new Client(node, SENDERS + i)::take);
             }
         }
         return clients;
-    }
-
-    private interface Step {
-        void run(Client client) throws IOException, InterruptedException;
     }
 
     /** One connection to one node, used for sequential calls. */
     private final class Client {
         private final int node;
         private final Random random;
-        private final CountDownLatch stop;
+
         private final HttpConnection connection;
         private int stopsSeen;
 
-        Client(int node, int number, CountDownLatch stop) {
+        Client(int node, int number) {
             this.node = node;
             this.random = new Random(seed + 100L * node + number);
-            this.stop = stop;
+
             this.connection = new HttpConnection(cluster.httpAddress(node));
-        }
-
-        Thread start(Step step) {
-            var thread = new Thread(() -> repeat(step), "client of " + ThreeNodeCluster.id(node));
-            thread.start();
-            return thread;
-        }
-
-        private void repeat(Step step) {
-            try (connection) {
-                while (stop.getCount() > 0) {
-                    step.run(this);
-                }
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-            } catch (IOException | RuntimeException e) {
-                errors.add("a client of " + ThreeNodeCluster.id(node) + " failed: " + e);
-            }
-        }
-
-        private void pause(long millis) throws InterruptedException {
-            stop.await(millis, TimeUnit.MILLISECONDS);
+            connections.add(connection);
         }
 
         void send() throws InterruptedException {
-            pause(SEND_PERIOD_MILLIS);
+
             if (quiet) {
                 return;
             }
             long number = numbers.incrementAndGet();
             var call = new Call(node, "POST /send", System.nanoTime());
-            Response response = execute(call, ThreeNodeCluster.comment(Long.toString(number)));
+            Response response = execute(call, ProcessCluster.comment(Long.toString(number)));
             if (response == null) {
-                pause(PAUSE_MILLIS);
+                Thread.sleep(PAUSE_MILLIS);
             } else if (response.status() == 201) {
                 served.incrementAndGet(node);
                 synchronized (history) {
@@ -160,7 +128,7 @@ public final class LongPollClients implements Closeable {
             Response response = execute(call, "");
             takesInFlight.remove(call);
             if (response == null) {
-                pause(PAUSE_MILLIS);
+                Thread.sleep(PAUSE_MILLIS);
             } else if (response.status() == 200 || response.status() == 204) {
                 served.incrementAndGet(node);
                 recordTaken(call, response);
@@ -187,24 +155,21 @@ public final class LongPollClients implements Closeable {
         }
 
         private void onRejected(Call call, Response response) throws InterruptedException {
-            if (response.status() != 503 || !response.body().contains("\"urn:raftqueue:not-applied:")) {
+            if (response.status() != 503 || !response.isNotApplied()) {
                 errors.add(call + " returned " + response);
             }
-            pause(PAUSE_MILLIS);
+            Thread.sleep(PAUSE_MILLIS);
         }
     }
 
     private void recordTaken(Call call, Response response) {
         long returned = System.nanoTime();
-        Matcher number = NUMBER.matcher(response.body());
+        List<Long> taken = response.numbers();
         synchronized (history) {
-            if (!number.find()) {
+            if (taken.isEmpty()) {
                 history.foundEmpty(call.called(), returned);
-                return;
             }
-            do {
-                history.taken(Long.parseLong(number.group(1)), call.called(), returned);
-            } while (number.find());
+            taken.forEach(number -> history.taken(number, call.called(), returned));
         }
     }
 
@@ -221,8 +186,7 @@ public final class LongPollClients implements Closeable {
     /** Waits until this node has served this many more sends and takes. */
     public void awaitServed(int node, int calls, String scenario) {
         int before = served.get(node);
-        await(calls + " calls served, " + scenario)
-                .atMost(NodeProcess.TIMEOUT)
+        eventually(calls + " calls served, " + scenario)
                 .pollInterval(Duration.ofMillis(1))
                 .until(() -> served.get(node) >= before + calls);
     }
@@ -246,10 +210,11 @@ public final class LongPollClients implements Closeable {
 
     /** Stops the clients, drains the queue and returns the violations found. */
     public List<String> drainAndCheck(int node) throws IOException, InterruptedException {
-        stopSending.countDown();
-        join(senders);
-        stopTaking.countDown();
-        join(takers);
+        senders.stop();
+        takers.stop();
+        for (HttpConnection connection : connections) {
+            connection.close();
+        }
         try (var connection = new HttpConnection(cluster.httpAddress(node))) {
             Response response;
             do {
@@ -266,16 +231,10 @@ public final class LongPollClients implements Closeable {
         return violations;
     }
 
-    private static void join(List<Thread> threads) throws InterruptedException {
-        for (Thread thread : threads) {
-            thread.join();
-        }
-    }
-
     /** Stops the clients without waiting for them, because their nodes are gone. */
     @Override
     public void close() {
-        stopSending.countDown();
-        stopTaking.countDown();
+        senders.close();
+        takers.close();
     }
 }
