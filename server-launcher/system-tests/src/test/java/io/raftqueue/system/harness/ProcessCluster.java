@@ -24,7 +24,7 @@ import java.util.stream.Stream;
  * A cluster of server processes, three by default. Nodes are numbered from 0. Their usual command lines are those from
  * the original Go program's README, except for the ports.
  */
-public class ProcessCluster {
+public final class ProcessCluster {
     private final Processes processes;
     private final List<NodeSpec> specs;
     private final NodeProcess[] nodes;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.system.harness.NodeProcess;
+import io.raftqueue.system.harness.ProcessCluster;
 import io.raftqueue.system.harness.Processes;
-import io.raftqueue.system.harness.ThreeNodeCluster;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -17,7 +17,7 @@ class RestartLogIT {
 
     @Test
     void aGracefulRestartIsLoggedAsInformation() throws Exception {
-        var cluster = new ThreeNodeCluster(processes).startAll().awaitFormed();
+        var cluster = new ProcessCluster(processes).startAll().awaitFormed();
         // A closing node tells only the members that it has contact with, and the followers may not have connected yet.
         for (int node = 0; node < 3; node++) {
             awaitContactWithAll(cluster.node(node));

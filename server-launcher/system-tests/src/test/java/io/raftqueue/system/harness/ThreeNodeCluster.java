@@ -1,8 +1,0 @@
-package io.raftqueue.system.harness;
-
-/** A {@link ProcessCluster} of the default size. */
-public final class ThreeNodeCluster extends ProcessCluster {
-    public ThreeNodeCluster(Processes processes) {
-        super(processes);
-    }
-}
