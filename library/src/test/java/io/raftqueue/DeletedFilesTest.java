@@ -1,5 +1,6 @@
 package io.raftqueue;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -27,6 +28,7 @@ class DeletedFilesTest {
     @TempDir
     Path directory;
 
+    @AutoClose
     private RaftQueue<String> queue;
 
     @BeforeEach
@@ -42,11 +44,6 @@ class DeletedFilesTest {
             }
         });
         queue.send("before");
-    }
-
-    @AfterEach
-    void close() {
-        queue.close();
     }
 
     private List<Path> files(String suffix) throws IOException {

@@ -1,5 +1,6 @@
 package io.raftqueue;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -23,16 +24,12 @@ class StandalonePortTest {
     @TempDir
     Path directory;
 
+    @AutoClose
     private ServerSocket taken;
 
     @BeforeEach
     void takePort() throws IOException {
         taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-    }
-
-    @AfterEach
-    void releasePort() throws IOException {
-        taken.close();
     }
 
     private RaftNodeBuilder standalone(Transport transport) {

@@ -1,5 +1,6 @@
 package io.raftqueue.codec;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.Test;
 class JsonResultsTest {
     private static final Invoice INVOICE = new Invoice("A-1", 990);
 
+    @AutoClose
     private static RaftNode node;
     private static RaftQueue<String> jobs;
 
@@ -55,11 +57,6 @@ class JsonResultsTest {
                 .setVisibility(PropertyAccessor.FIELD, Visibility.NON_PRIVATE);
         jobs = node.queue("jobs", JsonCodec.of(String.class, mapper));
         jobs.changeSettings(Map.of("keepOutcomes", "1h"));
-    }
-
-    @AfterAll
-    static void stop() {
-        node.close();
     }
 
     private static MessageOutcome finishWith(Object result) throws InterruptedException {

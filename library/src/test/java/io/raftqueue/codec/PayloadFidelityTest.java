@@ -1,5 +1,6 @@
 package io.raftqueue.codec;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertAll;
@@ -43,6 +44,7 @@ import org.slf4j.LoggerFactory;
 /** Every sample arrives equal, or its sender is told what will differ. */
 @Isolated("changes the default time zone")
 class PayloadFidelityTest {
+    @AutoClose
     private static RaftNode node;
 
     private final TimeZone originalZone = TimeZone.getDefault();
@@ -59,11 +61,6 @@ class PayloadFidelityTest {
     @BeforeAll
     static void start() {
         node = RaftNode.temporary();
-    }
-
-    @AfterAll
-    static void stop() {
-        node.close();
     }
 
     @BeforeEach

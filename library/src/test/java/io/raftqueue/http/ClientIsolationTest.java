@@ -30,10 +30,8 @@ class ClientIsolationTest {
 
     private final SingleNodeFixture first = new SingleNodeFixture();
     private final SingleNodeFixture second = new SingleNodeFixture();
-    private final HttpAdapter firstHttp =
-            HttpAdapter.builder(first.node).address("localhost:0").start();
-    private final HttpAdapter secondHttp =
-            HttpAdapter.builder(second.node).address("localhost:0").start();
+    private final HttpAdapter firstHttp = first.serve();
+    private final HttpAdapter secondHttp = second.serve();
     private final RaftQueueClient client = RaftQueueClient.builder()
             .to(firstHttp.address(), secondHttp.address())
             .open();
@@ -41,8 +39,6 @@ class ClientIsolationTest {
     @AfterEach
     void close() {
         client.close();
-        firstHttp.close();
-        secondHttp.close();
         first.close();
         second.close();
     }

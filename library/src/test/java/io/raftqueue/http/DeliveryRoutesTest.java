@@ -1,5 +1,6 @@
 package io.raftqueue.http;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -24,19 +25,13 @@ import org.junit.jupiter.params.provider.CsvSource;
 class DeliveryRoutesTest {
     private static final Pattern RECEIPT = Pattern.compile("\"receipt\":\"([^\"]+)\"");
 
+    @AutoClose
     private final SingleNodeFixture lone = new SingleNodeFixture();
-    private HttpAdapter http;
+    private final HttpAdapter http = lone.serve();
 
     @BeforeEach
     void start() {
-        http = HttpAdapter.builder(lone.node).address("localhost:0").start();
         lone.queue().sendAll(List.of("a", "b"));
-    }
-
-    @AfterEach
-    void close() {
-        http.close();
-        lone.close();
     }
 
     private RawHttp.RawResponse request(String line, String body) throws IOException {

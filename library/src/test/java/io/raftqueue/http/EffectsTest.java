@@ -1,5 +1,6 @@
 package io.raftqueue.http;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -58,14 +59,12 @@ import org.junit.jupiter.params.provider.CsvSource;
  * the web UI show the header of the HTTP API, which their own tests cover.
  */
 @Tag("gate")
-class EffectsTest {
+class EffectsTest extends ServedNodeFixture {
     private static final Duration HOUR = Duration.ofHours(1);
     private static final SendOptions NONE = SendOptions.none();
     private static final AtomicInteger NAMES = new AtomicInteger();
 
-    private static RaftNode node;
-    private static HttpAdapter http;
-    private static RaftQueueClient client;
+    @AutoClose
     private static LoggedLines log;
 
     private enum Kind {
@@ -270,21 +269,9 @@ class EffectsTest {
                     "name node builder connect close awaitReady withTimeout pipelined asBlockingQueue deadLetters");
 
     @BeforeAll
-    static void start() throws InterruptedException {
-        node = TestNodes.temporary();
-        node.awaitReady(HOUR);
-        http = HttpAdapter.builder(node).address("localhost:0").start();
-        client = RaftQueueClient.builder().to(http.address()).open();
+    static void start() {
         log = new LoggedLines("io.raftqueue.internal.node");
         local("failed").send("creates it");
-    }
-
-    @AfterAll
-    static void stop() {
-        log.close();
-        client.close();
-        http.close();
-        node.close();
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.raftqueue.http;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.RaftQueue;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.Test;
 
 /** A longer time to live reaches the waiting messages only on request. */
 class ExtendTimeToLiveTest {
+    @AutoClose
     private final SingleNodeFixture fixture = new SingleNodeFixture();
     private final RaftQueue<String> queue = fixture.node.queue("q", PayloadCodec.string());
 
@@ -26,11 +28,6 @@ class ExtendTimeToLiveTest {
         queue.send("own", SendOptions.none().timeToLive(Duration.ofHours(1)));
         queue.send("first");
         queue.send("second");
-    }
-
-    @AfterEach
-    void stop() {
-        fixture.close();
     }
 
     private String pollAfterHours(int hours) {

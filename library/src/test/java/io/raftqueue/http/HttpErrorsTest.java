@@ -44,6 +44,8 @@ class HttpErrorsTest {
 
     private final RaftNode node = fixture.node;
     private final InMemoryReplica replica = fixture.replica;
+
+    @AutoClose
     private HttpAdapter http;
 
     @BeforeEach
@@ -51,11 +53,6 @@ class HttpErrorsTest {
         replica.status = SampleStatus.LEADER;
         replica.joinOutcome = JoinOutcome.VOTER;
         http = HttpAdapter.builder(node).address("localhost:0").start();
-    }
-
-    @AfterEach
-    void stop() {
-        http.close();
     }
 
     static Stream<Arguments> failures() {

@@ -36,26 +36,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** Priorities, names, times, delivery limits and dead-letter queues over HTTP, on a real node. */
 @Timeout(120)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-class JobRoutesTest {
-    private static RaftNode node;
-    private static HttpAdapter http;
-
-    private final String name = "q" + UUID.randomUUID();
-    private final String path = "/queues/" + name;
+class JobRoutesTest extends ServedNodeFixture {
     private final RaftQueue<String> queue = node.queue(name, PayloadCodec.string());
-
-    @BeforeAll
-    static void start() throws InterruptedException {
-        node = TestNodes.temporary();
-        node.awaitReady(Duration.ofSeconds(30));
-        http = HttpAdapter.builder(node).address("localhost:0").start();
-    }
-
-    @AfterAll
-    static void stop() {
-        http.close();
-        node.close();
-    }
 
     /** In the body, an apostrophe stands for a quotation mark. */
     private static RawHttp.RawResponse request(HttpAdapter to, String line, String body, String... headers)
@@ -65,16 +47,6 @@ class JobRoutesTest {
                 line + " HTTP/1.1",
                 List.of(headers),
                 body.replace('\'', '"').getBytes(StandardCharsets.UTF_8));
-    }
-
-    private static RawHttp.RawResponse request(String line, String body, String... headers) throws IOException {
-        return request(http, line, body, headers);
-    }
-
-    private static JsonNode json(String line, String body) throws IOException {
-        RawHttp.RawResponse response = request(line, body);
-        assertThat(response.status()).as(response.text()).isBetween(200, 204);
-        return new ObjectMapper().readTree(response.body());
     }
 
     private static String text(RawHttp.RawResponse response) {

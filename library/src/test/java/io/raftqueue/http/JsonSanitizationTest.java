@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
  * JSON that common parsers reject is delivered as {@code payloadBase64}, so that one such message does not make the
  * other messages and receipts of the response unreadable. Uses a real node.
  */
-class JsonSanitizationTest {
+class JsonSanitizationTest extends ServedNodeFixture {
     private static final List<String> UNPORTABLE = List.of(
             "{\"\\ud83d \\ude00\":1}",
             "[".repeat(1_001) + "]".repeat(1_001),
@@ -43,18 +43,9 @@ class JsonSanitizationTest {
             "{\"note\":\"\\ud83d\\ud83d\\ude00\"}", "{\"note\":\"\\ufffd\\ud83d\\ude00\"}",
             "{\"note\":\"\\ud83d\\ude00\\ude00\"}", "{\"note\":\"\\ud83d\\ude00\\ufffd\"}");
 
-    private final RaftNode node = RaftNode.temporary();
-    private final HttpAdapter http =
-            HttpAdapter.builder(node).address("localhost:0").start();
-
     @AfterEach
-    void close() {
-        http.close();
-        node.close();
-    }
-
-    private RawHttp.RawResponse request(String line, String body) throws IOException {
-        return RawHttp.once(http.address(), line, body);
+    void cleanUp() {
+        deleteQueues();
     }
 
     private static JsonNode messages(RawHttp.RawResponse response) throws IOException {
@@ -69,9 +60,9 @@ class JsonSanitizationTest {
                 "GET /recieve",
                 "GET /receive",
                 "GET /queues/default/messages")) {
-            request("DELETE /queues/default", null);
-            request("POST /queues/default/messages", json);
-            responses.add(request(route + "?payload=" + form, "").text());
+            request("DELETE /queues/default", List.of(), null);
+            request("POST /queues/default/messages", List.of(), json);
+            responses.add(request(route + "?payload=" + form, List.of(), "").text());
         }
         return responses;
     }
@@ -107,7 +98,7 @@ class JsonSanitizationTest {
                 List.of("Content-Type: application/json"),
                 new byte[] {'{'});
 
-        assertThat(request("POST /queues/q/receive?payload=embedded", "").text())
+        assertThat(request("POST /queues/q/receive?payload=embedded", List.of(), "").text())
                 .contains("\"payloadBase64\":\"ew==\"");
     }
 
@@ -116,22 +107,22 @@ class JsonSanitizationTest {
         assertThat(receiveOnEveryRoute("{}", "raw"))
                 .allSatisfy(text -> assertThat(text).contains("\"status\":400", "it must be auto, exact"));
         for (String route : List.of("POST /queues/default/receive", "POST /queues/default/lease", "GET /recieve")) {
-            request(route + "?payload=", "");
+            request(route + "?payload=", List.of(), "");
         }
-        assertThat(request("GET /recieve?payload=auto", null).head()).anyMatch(line -> line.startsWith("Message-Id"));
+        assertThat(request("GET /recieve?payload=auto", List.of(), null).head()).anyMatch(line -> line.startsWith("Message-Id"));
     }
 
     /** Programs that read payload keep working, and payloadBase64 has the exact bytes. */
     @Test
     void unpairedSurrogateIsReplacedInPayload() throws IOException {
         for (Map.Entry<String, String> example : UNPAIRED_SURROGATES.entrySet()) {
-            request("POST /queues/default/messages", example.getKey());
-            request("POST /queues/default/messages", example.getKey());
-            RawHttp.RawResponse received = request("POST /queues/default/receive", "");
+            request("POST /queues/default/messages", List.of(), example.getKey());
+            request("POST /queues/default/messages", List.of(), example.getKey());
+            RawHttp.RawResponse received = request("POST /queues/default/receive", List.of(), "");
             assertThat(received.text()).contains("\"payload\":" + example.getValue() + ",\"payloadBase64\"");
             assertThat(messages(received).path(0).path("payloadBase64").binaryValue())
                     .isEqualTo(example.getKey().getBytes(StandardCharsets.UTF_8));
-            assertThat(request("GET /recieve", null).text()).isEqualTo("{\"Data\":" + example.getValue() + "}\n");
+            assertThat(request("GET /recieve", List.of(), null).text()).isEqualTo("{\"Data\":" + example.getValue() + "}\n");
         }
     }
 
@@ -146,8 +137,8 @@ class JsonSanitizationTest {
                             .status())
                     .isEqualTo(201);
         }
-        RawHttp.RawResponse browsed = request("GET /queues/default/messages?limit=100", null);
-        RawHttp.RawResponse leased = request("POST /queues/default/lease?max=100", "");
+        RawHttp.RawResponse browsed = request("GET /queues/default/messages?limit=100", List.of(), null);
+        RawHttp.RawResponse leased = request("POST /queues/default/lease?max=100", List.of(), "");
         for (RawHttp.RawResponse response : List.of(browsed, leased)) {
             JsonNode messages = messages(response);
             assertThat(messages).hasSize(sent.size());
@@ -165,12 +156,12 @@ class JsonSanitizationTest {
         }
         for (JsonNode message : messages(leased)) {
             String receipt = message.path("receipt").asText();
-            assertThat(request("POST /queues/default/deliveries/" + receipt + "/release", "")
+            assertThat(request("POST /queues/default/deliveries/" + receipt + "/release", List.of(), "")
                             .status())
                     .isEqualTo(204);
         }
         for (int i = 0; i < sent.size(); i++) {
-            assertThat(request("GET /recieve", null).text())
+            assertThat(request("GET /recieve", List.of(), null).text())
                     .startsWith(
                             i < UNPORTABLE.size()
                                     ? "{\"Data\":{\"contentType\":\"application/json\",\"payloadB"

@@ -58,33 +58,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Progress, cancelling and postponing on a real node: embedded, through the Java client and over HTTP. */
 @Timeout(60)
-class LongJobsTest {
+class LongJobsTest extends ServedNodeFixture {
 
     private static final Duration HOUR = Duration.ofHours(1);
-    private static final AtomicInteger NAMES = new AtomicInteger();
-
-    private static RaftNode node;
-    private static HttpAdapter http;
-    private static RaftQueueClient client;
-
-    private final String name = "jobs" + NAMES.incrementAndGet();
 
     record Step(int done, int total) {}
-
-    @BeforeAll
-    static void start() throws InterruptedException {
-        node = TestNodes.temporary();
-        node.awaitReady(HOUR);
-        http = HttpAdapter.builder(node).address("localhost:0").start();
-        client = RaftQueueClient.builder().to(http.address()).open();
-    }
-
-    @AfterAll
-    static void stop() {
-        client.close();
-        http.close();
-        node.close();
-    }
 
     private RaftQueue<String> jobs(boolean remote, String... payloads) {
         RaftQueue<String> queue = (remote ? client : node).queue(name, String.class);
@@ -105,9 +83,9 @@ class LongJobsTest {
         assertThat(queue.outcome(1).error()).isNull();
         assertThat(new ObjectMapper().writeValueAsString(queue.outcome(1)))
                 .isEqualTo(
-                        json(
+                        quoted(
                                 "{'state':'ready','id':'1','deliveryCount':1,'lastError':'no disk','progress':{'done':50,'total':90}}"))
-                .isEqualTo(request("GET /messages/1/outcome", "").text().strip());
+                .isEqualTo(onQueue("GET /messages/1/outcome", "").text().strip());
         Delivery<String> second = queue.lease();
         assertThat(second.checkpoint(Step.class)).isEqualTo(new Step(50, 90));
         second.progress("almost");
@@ -138,7 +116,7 @@ class LongJobsTest {
         assertThat(queue.progress(1, Integer.class)).isEqualTo(2);
         assertThatThrownBy(() -> queue.outcomeAsync(1, HOUR).get()).hasMessageContaining("keepOutcomes");
         for (String path : List.of("/1", "/1/outcome", "", ":search?text=export")) {
-            assertThat(request("GET /messages" + path, "").text()).contains(json("'progress':2"));
+            assertThat(onQueue("GET /messages" + path, "").text()).contains(quoted("'progress':2"));
         }
     }
 
@@ -220,18 +198,18 @@ class LongJobsTest {
         List<String> lookups = List.of("GET /messages/1/outcome", "GET /messages/1", "GET /messages?state=leased");
         assertThat(queue.outcome(1).isCancelled()).isFalse();
         for (String lookup : lookups) {
-            assertThat(request(lookup, "").text()).contains("leased").doesNotContain("cancelled");
+            assertThat(onQueue(lookup, "").text()).contains("leased").doesNotContain("cancelled");
         }
 
         queue.cancel(1);
 
         for (String lookup : lookups) {
-            assertThat(request(lookup, "").text()).contains(json("'state':'leased'"), json("'cancelled':true"));
+            assertThat(onQueue(lookup, "").text()).contains(quoted("'state':'leased'"), quoted("'cancelled':true"));
         }
         assertThat(queue.outcome(1).isCancelled()).isTrue();
-        assertThat(new ObjectMapper().writeValueAsString(queue.outcome(1))).contains(json("'cancelled':true"));
+        assertThat(new ObjectMapper().writeValueAsString(queue.outcome(1))).contains(quoted("'cancelled':true"));
         queue.changeSettings(Map.of("keepOutcomes", "0s"));
-        assertThat(request("GET /messages/1", "").text()).contains(json("'cancelled':true"));
+        assertThat(onQueue("GET /messages/1", "").text()).contains(quoted("'cancelled':true"));
         job.release();
     }
 
@@ -275,24 +253,24 @@ class LongJobsTest {
     void aWorkerOverHttpReportsPostponesResumesAndIsCancelled() throws Exception {
         RaftQueue<String> queue = jobs(false, "export");
         String first = "POST /deliveries/" + lease().get("receipt").asText();
-        assertThat(request(first + "/progress", "{'progress':{'done':1}}").status())
+        assertThat(onQueue(first + "/progress", "{'progress':{'done':1}}").status())
                 .isEqualTo(204);
-        assertThat(request(first + "/extend", "").header("Raftqueue-Cancelled")).isNull();
-        assertThat(request(first + "/release?delay=1h", "").status()).isEqualTo(204);
-        assertThat(request("POST /lease", "").status()).isEqualTo(204);
-        assertProblem(request(first + "/progress", "{'progress':2}"), 409, "'code':'stale-delivery'");
+        assertThat(onQueue(first + "/extend", "").header("Raftqueue-Cancelled")).isNull();
+        assertThat(onQueue(first + "/release?delay=1h", "").status()).isEqualTo(204);
+        assertThat(onQueue("POST /lease", "").status()).isEqualTo(204);
+        assertProblem(onQueue(first + "/progress", "{'progress':2}"), 409, "'code':'stale-delivery'");
 
         TestClock.of(node).advance(HOUR);
         JsonNode resumed = lease();
-        assertThat(resumed.toString()).contains(json("'deliveryCount':1,'progress':{'done':1}"));
+        assertThat(resumed.toString()).contains(quoted("'deliveryCount':1,'progress':{'done':1}"));
         String second = "POST /deliveries/" + resumed.get("receipt").asText();
-        assertThat(request("POST /messages/1/cancel", "").text()).contains(json("{'result':'marked'}"));
-        assertProblem(request(second + "/progress", "{'progress':2}"), 409, "'code':'cancelled'");
-        assertThat(request(second + "/extend", ""))
+        assertThat(onQueue("POST /messages/1/cancel", "").text()).contains(quoted("{'result':'marked'}"));
+        assertProblem(onQueue(second + "/progress", "{'progress':2}"), 409, "'code':'cancelled'");
+        assertThat(onQueue(second + "/extend", ""))
                 .extracting(RawHttp.RawResponse::status, each -> each.header("Raftqueue-Cancelled"))
                 .containsExactly(204, "true");
-        assertThat(request(second + "/release", "").status()).isEqualTo(204);
-        assertThat(request("POST /messages/1/cancel", "").text()).contains("gone");
+        assertThat(onQueue(second + "/release", "").status()).isEqualTo(204);
+        assertThat(onQueue("POST /messages/1/cancel", "").text()).contains("gone");
         assertThat(queue.outcome(1).state()).isEqualTo(MessageOutcome.State.CANCELLED);
     }
 
@@ -302,13 +280,13 @@ class LongJobsTest {
         String progress = "POST /deliveries/" + job.receipt() + "/progress";
 
         for (String body : List.of("", "7", "{}", "{'progress':null}", "{'done':1}", "{'progress':1,'total':2}")) {
-            assertProblem(request(progress, body), 400, "the body must be like");
+            assertProblem(onQueue(progress, body), 400, "the body must be like");
         }
-        assertProblem(request(progress, "{'progress':'" + "x".repeat(4_095) + "'}"), 413, "4097 bytes");
-        assertProblem(request("POST /deliveries/forged/progress", "{'progress':1}"), 400, "receipt");
-        assertProblem(request("POST -missing/messages/1/cancel", ""), 404, "no-such-queue");
+        assertProblem(onQueue(progress, "{'progress':'" + "x".repeat(4_095) + "'}"), 413, "4097 bytes");
+        assertProblem(onQueue("POST /deliveries/forged/progress", "{'progress':1}"), 400, "receipt");
+        assertProblem(onQueue("POST -missing/messages/1/cancel", ""), 404, "no-such-queue");
         job.reject("invalid");
-        assertThat(request("POST /messages/1/cancel", "").text()).contains("dead");
+        assertThat(onQueue("POST /messages/1/cancel", "").text()).contains("dead");
     }
 
     @Test
@@ -377,7 +355,7 @@ class LongJobsTest {
         QueueMXBean bean = QueueBeans.of(node, name);
 
         assertThat(bean.outcome(1))
-                .endsWith(json("ready\nprogress: {'done':3,'total':9}\ndeliveries: 1\nlast error: no disk"));
+                .endsWith(quoted("ready\nprogress: {'done':3,'total':9}\ndeliveries: 1\nlast error: no disk"));
         assertThat(bean.cancelById(1)).endsWith("is cancelled");
         assertThat(bean.cancelById(1)).contains("already ended");
         assertThat(bean.outcome(1)).endsWith("cancelled");
@@ -411,20 +389,20 @@ class LongJobsTest {
 
     private static void assertProblem(RawHttp.RawResponse response, int status, String text) {
         assertThat(response.status()).as(response.text()).isEqualTo(status);
-        assertThat(response.text()).contains(json(text));
+        assertThat(response.text()).contains(quoted(text));
     }
 
     private JsonNode lease() throws IOException {
         return new ObjectMapper()
-                .readTree(request("POST /lease?wait=10s", "").body())
+                .readTree(onQueue("POST /lease?wait=10s", "").body())
                 .at("/messages/0");
     }
 
-    private RawHttp.RawResponse request(String request, String body) throws IOException {
-        return RawHttp.once(http.address(), request.replace(" ", " /queues/" + name), json(body));
+    private RawHttp.RawResponse onQueue(String request, String body) throws IOException {
+        return RawHttp.once(http.address(), request.replace(" ", " /queues/" + name), quoted(body));
     }
 
-    private static String json(String singleQuoted) {
+    private static String quoted(String singleQuoted) {
         return singleQuoted.replace('\'', '"');
     }
 }

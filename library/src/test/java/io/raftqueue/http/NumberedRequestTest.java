@@ -1,5 +1,6 @@
 package io.raftqueue.http;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.Delivery;
@@ -20,15 +21,9 @@ class NumberedRequestTest {
     private static final String SESSION = "5a0f5d0e-4c1b-4f5e-9d59-0a4f8e0c7b11";
     private static final String SESSION_OVER = "may-have-been-applied:session-over";
 
+    @AutoClose
     private final SingleNodeFixture lone = new SingleNodeFixture();
-    private final HttpAdapter http =
-            HttpAdapter.builder(lone.node).address("localhost:0").start();
-
-    @AfterEach
-    void close() {
-        http.close();
-        lone.close();
-    }
+    private final HttpAdapter http = lone.serve();
 
     private RawHttp.RawResponse request(String line, String session, String number, String body) throws IOException {
         List<String> headers = new ArrayList<>();

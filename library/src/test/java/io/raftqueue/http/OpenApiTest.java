@@ -1,5 +1,6 @@
 package io.raftqueue.http;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -29,21 +30,15 @@ import org.junit.jupiter.api.Test;
 class OpenApiTest {
     private static final Pattern KNOWN = Pattern.compile("parameter .*nope.* is not known here(?:; known: ([^\"]*))?");
 
+    @AutoClose
     private final SingleNodeFixture lone = new SingleNodeFixture();
-    private HttpAdapter http;
+    private final HttpAdapter http = lone.serve();
     private JsonNode description;
 
     @BeforeEach
     void start() throws IOException {
-        http = HttpAdapter.builder(lone.node).address("localhost:0").start();
         lone.queue().send("a");
         description = json("/openapi.json");
-    }
-
-    @AfterEach
-    void close() {
-        http.close();
-        lone.close();
     }
 
     private RawHttp.RawResponse request(String line) throws IOException {

@@ -35,43 +35,17 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Outcomes over HTTP and in the metrics, on a real node. In JSON, an apostrophe stands for a quotation mark. */
 @Timeout(120)
-class OutcomeRoutesTest {
+class OutcomeRoutesTest extends ServedNodeFixture {
     private static final Duration WAIT = Duration.ofMinutes(1);
     private static final String UNPROCESSED = "Raftqueue-Outcome: taken";
 
-    private static RaftNode node;
-    private static HttpAdapter http;
-
-    private final String name = "q" + UUID.randomUUID();
-    private final String path = "/queues/" + name;
     private final RaftQueue<String> jobs = node.queue(name, PayloadCodec.string());
     private long id;
-
-    @BeforeAll
-    static void start() throws InterruptedException {
-        node = TestNodes.temporary();
-        node.awaitReady(WAIT);
-        http = HttpAdapter.builder(node).address("localhost:0").start();
-    }
-
-    @AfterAll
-    static void stop() {
-        http.close();
-        node.close();
-    }
 
     @BeforeEach
     void sendJob() {
         jobs.changeSettings(Map.of("keepOutcomes", "1h", "lease", "1h"));
         id = jobs.send("job", SendOptions.none().key("a/b c"));
-    }
-
-    private static RawHttp.RawResponse request(String line, String body, String... headers) throws IOException {
-        return RawHttp.once(
-                http.address(),
-                line + " HTTP/1.1",
-                List.of(headers),
-                body.replace('\'', '"').getBytes(StandardCharsets.UTF_8));
     }
 
     private static String text(RawHttp.RawResponse response) {

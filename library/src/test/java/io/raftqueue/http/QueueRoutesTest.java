@@ -21,21 +21,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Named queues as resources, on a real node. */
-class QueueRoutesTest {
-    private RaftNode node;
-    private HttpAdapter http;
-
-    @BeforeEach
-    void start() throws InterruptedException {
-        node = TestNodes.temporary();
-        node.awaitReady(Duration.ofSeconds(60));
-        http = HttpAdapter.builder(node).address("localhost:0").start();
-    }
-
+class QueueRoutesTest extends ServedNodeFixture {
     @AfterEach
-    void stop() {
-        http.close();
-        node.close();
+    void cleanUp() {
+        deleteQueues();
     }
 
     @ParameterizedTest
@@ -243,9 +232,5 @@ class QueueRoutesTest {
     @Test
     void snapshotCanBeRequested() throws IOException {
         assertThat(request("POST /snapshot", List.of(), "").status()).isEqualTo(204);
-    }
-
-    private RawHttp.RawResponse request(String line, List<String> headers, String body) throws IOException {
-        return RawHttp.once(http.address(), line + " HTTP/1.1", headers, body == null ? null : body.getBytes(UTF_8));
     }
 }

@@ -20,19 +20,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** How ambiguous bodies are stored, and what the {@code Read-As} header reports about them. Uses a real node. */
-class ReadAsTest {
-    private final RaftNode node = RaftNode.temporary();
-    private final HttpAdapter http =
-            HttpAdapter.builder(node).address("localhost:0").start();
-
+class ReadAsTest extends ServedNodeFixture {
     @AfterEach
-    void close() {
-        http.close();
-        node.close();
-    }
-
-    private RawHttp.RawResponse request(String line, List<String> headers, String body) throws IOException {
-        return RawHttp.once(http.address(), line + " HTTP/1.1", headers, body.getBytes(StandardCharsets.UTF_8));
+    void cleanUp() {
+        deleteQueues();
     }
 
     @ParameterizedTest

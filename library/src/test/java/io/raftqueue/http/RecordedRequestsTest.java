@@ -30,19 +30,9 @@ import org.junit.jupiter.api.Timeout;
  */
 @Timeout(180)
 @Tag("slow")
-class RecordedRequestsTest {
-    private final RaftNode node = RaftNode.temporary();
-    private final HttpAdapter http =
-            HttpAdapter.builder(node).address("localhost:0").start();
-
+class RecordedRequestsTest extends ServedNodeFixture {
     /** The id of a message that has not been received yet. */
     private long lastId;
-
-    @AfterEach
-    void close() {
-        http.close();
-        node.close();
-    }
 
     /** The expected outcome of one request on one route; {@code *} is a wildcard in the first two components. */
     private record Outcome(String request, String route, int status, String expectedText) {

@@ -31,12 +31,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Redrives through the Java API, of a member and of a client. */
 @ParameterizedClass
 @ValueSource(booleans = {false, true})
-class RedriveTest {
+class RedriveTest extends ServedNodeFixture {
     private static final Duration WAIT = Duration.ofSeconds(30);
-
-    private static RaftNode node;
-    private static HttpAdapter http;
-    private static RaftQueueClient client;
 
     private final RaftQueue<String> orders;
     private final RaftQueue<String> parked;
@@ -44,26 +40,11 @@ class RedriveTest {
 
     RedriveTest(boolean remote) {
         QueueProvider provider = remote ? client : node;
-        String name = "q" + UUID.randomUUID();
+        
         orders = provider.queue(name, PayloadCodec.string());
         parked = provider.queue(name + "-dead", PayloadCodec.string());
         other = provider.queue(name + "-other", PayloadCodec.string());
         List.of(orders, parked, other).forEach(queue -> queue.configure(settings -> settings));
-    }
-
-    @BeforeAll
-    static void start() throws InterruptedException {
-        node = TestNodes.temporary();
-        node.awaitReady(WAIT);
-        http = HttpAdapter.builder(node).address("127.0.0.1:0").start();
-        client = RaftQueueClient.builder().to("http://" + http.address()).open();
-    }
-
-    @AfterAll
-    static void stop() {
-        client.close();
-        http.close();
-        node.close();
     }
 
     private void fail(String payload, SendOptions options) {

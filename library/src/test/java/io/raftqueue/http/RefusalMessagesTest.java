@@ -18,14 +18,9 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** A client describes the queue that refused a send as it is now, also if that is not the first queue of the call. */
-class RefusalMessagesTest {
+class RefusalMessagesTest extends ServedNodeFixture {
     private static final Duration WAIT = Duration.ofSeconds(30);
 
-    private static RaftNode node;
-    private static HttpAdapter http;
-    private static RaftQueueClient client;
-
-    private final String name = "q" + UUID.randomUUID();
     private final RaftQueue<String> first = queue(client, name + "-first");
     private final RaftQueue<String> limited = queue(client, name);
 
@@ -34,21 +29,6 @@ class RefusalMessagesTest {
 
     private static RaftQueue<String> queue(QueueProvider provider, String name) {
         return provider.queue(name, PayloadCodec.string());
-    }
-
-    @BeforeAll
-    static void start() throws InterruptedException {
-        node = TestNodes.temporary();
-        node.awaitReady(WAIT);
-        http = HttpAdapter.builder(node).address("127.0.0.1:0").start();
-        client = RaftQueueClient.builder().to(http.address()).open();
-    }
-
-    @AfterAll
-    static void stop() {
-        client.close();
-        http.close();
-        node.close();
     }
 
     private void assertFull() {

@@ -1,5 +1,6 @@
 package io.raftqueue.http;
 
+import org.junit.jupiter.api.AutoClose;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -31,16 +32,10 @@ class RequestTraceTest {
     private static final String OTHER = PARENT.replace("-0af7", "-1af7");
     private static final String TRACED = "traceparent: " + PARENT;
 
+    @AutoClose
     private final SingleNodeFixture fixture = SingleNodeFixture.forLargeMessages();
     private final RaftQueue<String> queue = fixture.node.queue("default", PayloadCodec.string());
-    private final HttpAdapter http =
-            HttpAdapter.builder(fixture.node).address("localhost:0").start();
-
-    @AfterEach
-    void close() {
-        http.close();
-        fixture.close();
-    }
+    private final HttpAdapter http = fixture.serve();
 
     private String post(String path, String body, String... headers) throws IOException {
         RawHttp.RawResponse response =

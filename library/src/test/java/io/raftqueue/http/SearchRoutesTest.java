@@ -1,5 +1,6 @@
 package io.raftqueue.http;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -22,20 +23,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Finding messages, grouping dead letters by error, and acting on a selection of them. */
 @Timeout(120)
 class SearchRoutesTest {
+    @AutoClose
     private final SingleNodeFixture lone = new SingleNodeFixture();
     private final RaftQueue<String> orders = lone.queue();
-    private HttpAdapter http;
-
-    @BeforeEach
-    void start() {
-        http = HttpAdapter.builder(lone.node).address("localhost:0").start();
-    }
-
-    @AfterEach
-    void close() {
-        http.close();
-        lone.close();
-    }
+    private final HttpAdapter http = lone.serve();
 
     private RawHttp.RawResponse request(String method, String path) throws IOException {
         return RawHttp.once(http.address(), method + " /queues/" + path + " HTTP/1.1", List.of(), new byte[0]);

@@ -40,53 +40,13 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tenants on a real node: in Java, through the client, over HTTP and over SQS. */
-class TenantsTest {
+class TenantsTest extends ServedNodeFixture {
     private static final Duration WAIT = Duration.ofMinutes(1);
 
-    private static RaftNode node;
-    private static HttpAdapter http;
-    private static RaftQueueClient client;
-
-    private final String name = "q" + UUID.randomUUID();
-    private final String path = "/queues/" + name;
     private final RaftQueue<String> local = node.queue(name, PayloadCodec.string());
-
-    @BeforeAll
-    static void start() throws InterruptedException {
-        node = TestNodes.temporary();
-        node.awaitReady(WAIT);
-        http = HttpAdapter.builder(node).address("localhost:0").start();
-        client = RaftQueueClient.builder().to(http.address()).open();
-    }
-
-    @AfterAll
-    static void stop() {
-        client.close();
-        http.close();
-        node.close();
-    }
-
-    static Stream<Named<QueueProvider>> providers() {
-        return Stream.of(Named.of("member", node), Named.of("client", client));
-    }
 
     private static SendOptions of(String tenant) {
         return SendOptions.none().tenant(tenant);
-    }
-
-    /** In the body, an apostrophe stands for a quotation mark. */
-    private static RawHttp.RawResponse request(String line, String body, String... headers) throws IOException {
-        return RawHttp.once(
-                http.address(),
-                line + " HTTP/1.1",
-                List.of(headers),
-                body.replace('\'', '"').getBytes(StandardCharsets.UTF_8));
-    }
-
-    private static JsonNode json(String line, String body, String... headers) throws IOException {
-        RawHttp.RawResponse response = request(line, body, headers);
-        assertThat(response.status()).as(response.text()).isBetween(200, 204);
-        return new ObjectMapper().readTree(response.body());
     }
 
     private JsonNode sqs(String action, String fields) throws IOException {

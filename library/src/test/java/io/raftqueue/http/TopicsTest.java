@@ -48,58 +48,20 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Topics on a real node: in Java, through the client, over HTTP, and in its monitoring. */
-class TopicsTest {
+class TopicsTest extends ServedNodeFixture {
     private static final Duration WAIT = Duration.ofMinutes(1);
 
-    private static RaftNode node;
-    private static HttpAdapter http;
-    private static RaftQueueClient client;
-
-    private final String name = "t" + UUID.randomUUID();
     private final String billing = name + "-billing";
     private final String emails = name + "-emails";
-    private final String path = "/queues/" + name;
     private final RaftQueue<String> orders = local(name);
 
-    @BeforeAll
-    static void start() throws InterruptedException {
-        node = TestNodes.temporary();
-        node.awaitReady(WAIT);
-        http = HttpAdapter.builder(node).address("localhost:0").start();
-        client = RaftQueueClient.builder().to(http.address()).open();
-    }
-
-    @AfterAll
-    static void stop() {
-        client.close();
-        http.close();
-        node.close();
-    }
-
     @AfterEach
-    void deleteQueues() {
-        node.queues().forEach(queue -> node.deleteQueue(queue.name()).join());
-    }
-
-    static Stream<Named<QueueProvider>> providers() {
-        return Stream.of(Named.of("member", node), Named.of("client", client));
+    void cleanUp() {
+        deleteQueues();
     }
 
     private static RaftQueue<String> local(String queue) {
         return node.queue(queue, PayloadCodec.string());
-    }
-
-    private static List<String> stored(String queue) {
-        return local(queue).browse(99).stream().map(Message::payload).toList();
-    }
-
-    /** In the body, an apostrophe stands for a quotation mark. */
-    private static RawHttp.RawResponse request(String line, String body, String... headers) throws IOException {
-        return RawHttp.once(
-                http.address(),
-                line + " HTTP/1.1",
-                List.of(headers),
-                body.replace('\'', '"').getBytes(StandardCharsets.UTF_8));
     }
 
     private static JsonNode get(String path) throws IOException {

@@ -14,22 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Curl sends a query as it was typed. */
-class UnescapedUrlTest {
-    private static RaftNode node;
-    private static HttpAdapter http;
-
-    @BeforeAll
-    static void start() {
-        node = RaftNode.temporary();
-        http = HttpAdapter.builder(node).address("127.0.0.1:0").start();
-    }
-
-    @AfterAll
-    static void stop() {
-        http.close();
-        node.close();
-    }
-
+class UnescapedUrlTest extends ServedNodeFixture {
     private static String post(String target, Charset charset) throws IOException {
         try (var connection = new RawHttp(http.address())) {
             connection.write(("POST " + target + " HTTP/1.1\r\nHost: localhost\r\nContent-Length: 2\r\n\r\n{}")

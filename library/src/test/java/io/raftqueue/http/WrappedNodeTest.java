@@ -1,5 +1,6 @@
 package io.raftqueue.http;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.MessageOutcome;
@@ -28,6 +29,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** The HTTP adapter on an application's wrapper of a real node. */
 class WrappedNodeTest {
+    @AutoClose
     private static RaftNode node;
 
     private final String name = "q" + UUID.randomUUID();
@@ -46,11 +48,6 @@ class WrappedNodeTest {
     static void start() throws InterruptedException {
         node = TestNodes.temporary();
         node.awaitReady(Duration.ofMinutes(1));
-    }
-
-    @AfterAll
-    static void stop() {
-        node.close();
     }
 
     @AfterEach

@@ -1,5 +1,6 @@
 package io.raftqueue.jmx;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -47,6 +48,7 @@ class ConsoleTest {
     private static final Map<String, Object> PREFILLED =
             Map.of("int", 0, "long", 0L, "boolean", true, "java.lang.String", "String");
 
+    @AutoClose
     private static RaftNode node;
 
     private final String name = "q" + UUID.randomUUID();
@@ -57,11 +59,6 @@ class ConsoleTest {
     static void start() throws InterruptedException {
         node = TestNodes.temporary();
         node.awaitReady(WAIT);
-    }
-
-    @AfterAll
-    static void stop() {
-        node.close();
     }
 
     @AfterEach

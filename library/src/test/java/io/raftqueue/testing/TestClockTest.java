@@ -1,5 +1,6 @@
 package io.raftqueue.testing;
 
+import org.junit.jupiter.api.AutoClose;
 import static java.time.Duration.ofDays;
 import static java.time.Duration.ofHours;
 import static java.time.Duration.ofMinutes;
@@ -35,15 +36,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** An application's tests skip hours and days on real nodes. */
 @Timeout(120)
 class TestClockTest {
+    @AutoClose
     private static final RaftNode NODE = RaftNode.temporary();
 
     private final TestClock clock = TestClock.of(NODE);
     private final RaftQueue<String> queue = NODE.queue(UUID.randomUUID().toString(), PayloadCodec.string());
-
-    @AfterAll
-    static void closeNode() {
-        NODE.close();
-    }
 
     @Test
     void delaysEndWhenTheirTimeHasBeenSkipped() {

@@ -1,5 +1,6 @@
 package io.raftqueue.server;
 
+import io.raftqueue.server.client.CommandRun;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -43,18 +44,8 @@ class CertsCommandTest {
     @TempDir
     Path directory;
 
-    private record CommandResult(int exitCode, String out, String err) {}
-
-    private CommandResult certs(String... arguments) {
-        var out = new StringWriter();
-        var err = new StringWriter();
-        int exitCode = Main.commandLine(Map.of())
-                .setOut(new PrintWriter(out, true))
-                .setErr(new PrintWriter(err, true))
-                .execute(Stream.concat(
-                                Stream.of("certs", "-dir=" + directory.resolve("certs")), Arrays.stream(arguments))
-                        .toArray(String[]::new));
-        return new CommandResult(exitCode, out.toString(), err.toString());
+    private CommandRun certs(String... arguments) {
+        return CommandRun.queue(Map.of(), Stream.concat(Stream.of("certs", "-dir=" + directory.resolve("certs")), Arrays.stream(arguments)).toArray(String[]::new));
     }
 
     private Path file(String name) {
@@ -70,15 +61,15 @@ class CertsCommandTest {
 
     @Test
     void hostNameMayHaveAnUnderscore() {
-        CommandResult result = certs("-cluster=shop", "node_1=queue_1.internal", "node_2=queue-2.internal");
+        CommandRun result = certs("-cluster=shop", "node_1=queue_1.internal", "node_2=queue-2.internal");
 
-        assertThat(result.exitCode()).isZero();
+        assertThat(result.code()).isZero();
         assertThat(result.err()).isEmpty();
     }
 
     @Test
     void theIdStarIssuesOneCertificateForAnyNode() throws Exception {
-        CommandResult result = certs("-cluster=shop", "*=queue.internal");
+        CommandRun result = certs("-cluster=shop", "*=queue.internal");
 
         assertThat(result.out()).contains("Start nodes of any name with -tls=" + file("any-node.pem"));
         assertThat(certificate("any-node.pem").getSubjectAlternativeNames())
@@ -88,14 +79,14 @@ class CertsCommandTest {
 
     @Test
     void pemBlocksThatTheCommandDoesNotNeedAreIgnored() throws IOException {
-        assertThat(certs("-cluster=shop", "node01=host1").exitCode()).isZero();
+        assertThat(certs("-cluster=shop", "node01=host1").code()).isZero();
         String encrypted = "-----BEGIN ENCRYPTED PRIVATE KEY-----\nAAAA\n-----END ENCRYPTED PRIVATE KEY-----\n";
         Files.writeString(file("ca.pem"), encrypted + Files.readString(file("ca.pem")));
         Files.writeString(file("other.pem"), encrypted + "-----BEGIN CERTIFICATE-----\nAAAA");
 
-        CommandResult result = certs("-cluster=shop", "node02=host2");
+        CommandRun result = certs("-cluster=shop", "node02=host2");
 
-        assertThat(result.exitCode()).as(result.err()).isZero();
+        assertThat(result.code()).as(result.err()).isZero();
         assertThat(file("node02.pem")).exists();
     }
 
@@ -103,28 +94,28 @@ class CertsCommandTest {
     @ParameterizedTest
     @ValueSource(strings = {"\n> ", "\u00a0\n", "\n\u200b", ";\n"})
     void charactersOutsideBase64AreIgnored(String lineEnd) throws Exception {
-        assertThat(certs("-cluster=shop", "node01=host1").exitCode()).isZero();
+        assertThat(certs("-cluster=shop", "node01=host1").code()).isZero();
         for (String name : List.of("ca.pem", "ca.key", "node01.pem")) {
             Files.writeString(file(name), Files.readString(file(name)).replace("\n", lineEnd));
         }
 
-        CommandResult result = certs("-cluster=shop", "node02=host2");
+        CommandRun result = certs("-cluster=shop", "node02=host2");
 
-        assertThat(result.exitCode()).as(result.err()).isZero();
+        assertThat(result.code()).as(result.err()).isZero();
         assertThat(Trust.contextFor(file("ca.pem"))).isNotNull();
     }
 
     @Test
     void blocksWithHeadersAndFurtherKeysAreIgnored() throws Exception {
-        assertThat(certs("-cluster=shop", "node01=host1").exitCode()).isZero();
+        assertThat(certs("-cluster=shop", "node01=host1").code()).isZero();
         String withHeader = "-----BEGIN CERTIFICATE-----\nX-Note: removed\n-----END CERTIFICATE-----\n";
         String unknownKey = "-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n";
         Files.writeString(file("ca.pem"), withHeader + Files.readString(file("ca.pem")));
         Files.writeString(file("ca.key"), Files.readString(file("ca.key")) + unknownKey);
 
-        CommandResult result = certs("-cluster=shop", "node02=host2");
+        CommandRun result = certs("-cluster=shop", "node02=host2");
 
-        assertThat(result.exitCode()).as(result.err()).isZero();
+        assertThat(result.code()).as(result.err()).isZero();
         assertThat(Trust.contextFor(file("ca.pem"))).isNotNull();
     }
 
@@ -146,7 +137,7 @@ class CertsCommandTest {
     @DisabledOnOs(OS.WINDOWS)
     void thisJdkTrustsEachCertificateByTheCa() throws Exception {
         assertThat(certs("-cluster=shop", "node01=queue1.internal,10.0.0.1", "node02=::1")
-                        .exitCode())
+                        .code())
                 .isZero();
 
         X509Certificate node = certificate("node01.pem");
@@ -177,7 +168,7 @@ class CertsCommandTest {
     @Test
     void opensslTrustsThemAsServersAndClients() throws Exception {
         Prerequisites.require(hasOpenssl(), "openssl");
-        assertThat(certs("-cluster=shop", "node01=queue1.internal,10.0.0.1").exitCode())
+        assertThat(certs("-cluster=shop", "node01=queue1.internal,10.0.0.1").code())
                 .isZero();
         String ca = file("ca.pem").toString();
         String node = file("node01.pem").toString();
@@ -236,12 +227,12 @@ class CertsCommandTest {
 
     @Test
     void rerunKeepsTheCaAndReportsRenewal() throws Exception {
-        CommandResult first = certs("-cluster=shop", "node01=queue1.internal", "node02=queue2.internal");
+        CommandRun first = certs("-cluster=shop", "node01=queue1.internal", "node02=queue2.internal");
         String ca = Files.readString(file("ca.pem"));
         String key = Files.readString(file("ca.key"));
         X509Certificate before = certificate("node01.pem");
 
-        CommandResult second = certs("-cluster=shop", "node01=queue1.internal");
+        CommandRun second = certs("-cluster=shop", "node01=queue1.internal");
 
         assertThat(first.out()).contains("node01.pem  new, until ").doesNotContain("renewed");
         assertThat(second.out()).contains("node01.pem  renewed, until ").doesNotContain("queue -id=");
@@ -279,7 +270,7 @@ class CertsCommandTest {
     @Test
     void acceptsTheMembersFlagFormat() throws Exception {
         assertThat(certs("-cluster", "shop", "node01=queue1.internal:3001,node02=[2001:db8::1]:3001")
-                        .exitCode())
+                        .code())
                 .isZero();
         assertThat(certificate("node02.pem").getSubjectAlternativeNames().stream()
                         .map(name -> String.valueOf(name.get(1))))
@@ -302,10 +293,10 @@ class CertsCommandTest {
                 "-cluster=shop node01= | '' is not a valid host name",
             })
     void rejectsInvalidArguments(String line, String expectedError) {
-        CommandResult result = certs(line.split(" "));
+        CommandRun result = certs(line.split(" "));
 
         assertThat(result.err()).contains(expectedError);
-        assertThat(result.exitCode()).isEqualTo(CommandFailure.USAGE);
+        assertThat(result.code()).isEqualTo(CommandFailure.USAGE);
         assertThat(file("ca.pem")).doesNotExist();
     }
 
@@ -315,9 +306,9 @@ class CertsCommandTest {
         String ca = Files.readString(file("ca.pem"));
         Files.delete(file("ca.key"));
 
-        CommandResult result = certs("-cluster=shop", "node01=queue1.internal");
+        CommandRun result = certs("-cluster=shop", "node01=queue1.internal");
 
-        assertThat(result.exitCode()).isEqualTo(CommandFailure.RUNTIME);
+        assertThat(result.code()).isEqualTo(CommandFailure.RUNTIME);
         assertThat(result.err()).contains("its key", "restore it");
         assertThat(Files.readString(file("ca.pem"))).isEqualTo(ca);
         assertThat(file("ca.key")).doesNotExist();
@@ -328,9 +319,9 @@ class CertsCommandTest {
         certs("-cluster=shop", "node01=queue1.internal");
         String before = Files.readString(file("node01.pem"));
 
-        CommandResult result = certs("-cluster=test", "node01=queue1.internal");
+        CommandRun result = certs("-cluster=test", "node01=queue1.internal");
 
-        assertThat(result.exitCode()).isEqualTo(CommandFailure.RUNTIME);
+        assertThat(result.code()).isEqualTo(CommandFailure.RUNTIME);
         assertThat(result.err()).contains("does not belong to node01 in cluster test: use another -dir");
         assertThat(Files.readString(file("node01.pem"))).isEqualTo(before);
     }

@@ -1,5 +1,7 @@
 package io.raftqueue.server;
 
+import io.raftqueue.server.client.CommandRun;
+import java.util.ArrayList;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
@@ -45,15 +47,11 @@ class HttpsErrorsTest {
     }
 
     private String status(String address, String... flags) {
-        var err = new StringWriter();
-        var line = new java.util.ArrayList<>(List.of("status", address));
+        var line = new ArrayList<>(List.of("status", address));
         line.addAll(List.of(flags));
-        int exitCode = Main.commandLine(Map.of())
-                .setOut(new PrintWriter(err, true))
-                .setErr(new PrintWriter(err, true))
-                .execute(line.toArray(String[]::new));
-        assertThat(exitCode).as("%s", err).isEqualTo(CommandFailure.RUNTIME);
-        return err.toString();
+        CommandRun run = CommandRun.queue(Map.of(), line.toArray(String[]::new));
+        assertThat(run.code()).as(run.toString()).isEqualTo(CommandFailure.RUNTIME);
+        return run.out() + run.err();
     }
 
     @BeforeEach

@@ -39,11 +39,8 @@ class TokenCommandTest {
     }
 
     private int token(String... arguments) {
-        return Main.commandLine(Map.of())
-                .setOut(new PrintWriter(out, true))
-                .setErr(new PrintWriter(err, true))
-                .execute(Stream.concat(Stream.of("token", "-access=" + file()), Arrays.stream(arguments))
-                        .toArray(String[]::new));
+        String[] line = Stream.concat(Stream.of("token", "-access=" + file()), Arrays.stream(arguments)).toArray(String[]::new);
+        return CommandLines.of(line, Map.of()).setOut(new PrintWriter(out, true)).setErr(new PrintWriter(err, true)).execute(line);
     }
 
     @Test

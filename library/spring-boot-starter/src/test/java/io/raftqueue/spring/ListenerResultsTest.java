@@ -1,5 +1,6 @@
 package io.raftqueue.spring;
 
+import org.junit.jupiter.api.AutoClose;
 import static io.raftqueue.spring.Applications.TEMPORARY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -39,6 +40,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 class ListenerResultsTest {
     private static final Export EXPORT = new Export("/a.csv", LocalDate.of(2026, 12, 24));
 
+    @AutoClose
     private static ConfigurableApplicationContext application;
     private static QueueTemplate queues;
 
@@ -135,11 +137,6 @@ class ListenerResultsTest {
         application = new Applications()
                 .start(List.of(Listeners.class, Everything.class), beans -> {}, properties.toArray(String[]::new));
         queues = application.getBean(QueueTemplate.class);
-    }
-
-    @AfterAll
-    static void stop() {
-        application.close();
     }
 
     private static MessageOutcome run(String queue, String job) {

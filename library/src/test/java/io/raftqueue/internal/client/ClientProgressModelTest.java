@@ -1,5 +1,6 @@
 package io.raftqueue.internal.client;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.base.heap.HeapBudget;
@@ -52,6 +53,8 @@ class ClientProgressModelTest {
     private static final byte[] LARGE_PAYLOAD = new byte[LARGE];
 
     private final List<Listener> listeners = new ArrayList<>();
+
+    @AutoClose
     private DemandSimulation world;
     private SimulatedClientBackend client;
     private LocalConsumers consumers;
@@ -129,11 +132,6 @@ class ClientProgressModelTest {
     static IntStream seeds() {
         int first = Integer.getInteger("simulation.seed", 1);
         return IntStream.range(first, first + Integer.getInteger("seeds", 8));
-    }
-
-    @AfterEach
-    void close() {
-        world.close();
     }
 
     @ParameterizedTest(name = "seed {0}")

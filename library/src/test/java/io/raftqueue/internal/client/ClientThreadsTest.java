@@ -1,5 +1,6 @@
 package io.raftqueue.internal.client;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -19,12 +20,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** When a request's thread runs a callback of the application itself. */
 @Timeout(30)
 class ClientThreadsTest {
+    @AutoClose
     private final ClientThreads threads = new ClientThreads("test", new Supervisor("test"));
-
-    @AfterEach
-    void close() {
-        threads.close();
-    }
 
     private static boolean offer(Runnable callback, Executor elsewhere) {
         return ((CallbackCarrier) Thread.currentThread()).tryCarry(callback, Runnable::run, elsewhere);

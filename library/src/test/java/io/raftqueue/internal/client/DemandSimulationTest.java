@@ -1,5 +1,6 @@
 package io.raftqueue.internal.client;
 
+import org.junit.jupiter.api.AutoClose;
 import static io.raftqueue.internal.client.DemandSimulation.COMMIT_MILLIS;
 import static io.raftqueue.internal.client.DemandSimulation.ROUND_TRIP_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -43,6 +44,7 @@ class DemandSimulationTest {
 
     private static final long FETCH_MILLIS = COMMIT_MILLIS + ROUND_TRIP_MILLIS;
 
+    @AutoClose
     private DemandSimulation world;
     private List<String> queues;
 
@@ -59,11 +61,6 @@ class DemandSimulationTest {
         world.polls = 0;
         world.pollBytes = 0;
         return client;
-    }
-
-    @AfterEach
-    void close() {
-        world.close();
     }
 
     private void sendInTurn(int messages, long intervalMillis) {

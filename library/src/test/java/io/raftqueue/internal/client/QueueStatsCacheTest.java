@@ -1,5 +1,6 @@
 package io.raftqueue.internal.client;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.model.command.Command;
@@ -21,15 +22,11 @@ import org.junit.jupiter.api.Test;
 
 /** Which of two responses a client believes, and when it wakes its waiting callers. */
 class QueueStatsCacheTest {
+    @AutoClose
     private final InMemoryReplica replica = new InMemoryReplica(SingleNodeFixture.options(100));
     private final ReplicatedQueueStats one = afterASend();
     private final ReplicatedQueueStats two = afterASend();
     private final QueueStatsCache cache = new QueueStatsCache();
-
-    @AfterEach
-    void close() {
-        replica.close();
-    }
 
     private ReplicatedQueueStats afterASend() {
         replica.submit(new Command.Send("q", new MessageBody(new byte[1], "", Map.of(), 0, null)), 0)

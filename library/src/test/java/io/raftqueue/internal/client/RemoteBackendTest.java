@@ -19,8 +19,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 class RemoteBackendTest {
     private final SingleNodeFixture lone = new SingleNodeFixture();
-    private final HttpAdapter http =
-            HttpAdapter.builder(lone.node).address("localhost:0").start();
+    private final HttpAdapter http = lone.serve();
     private final RemoteBackend remote = new RemoteBackend(
             "client",
             Duration.ofSeconds(10),
@@ -32,7 +31,6 @@ class RemoteBackendTest {
     @AfterEach
     void close() {
         remote.close();
-        http.close();
         lone.close();
     }
 

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.client;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.base.time.Clock;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.Test;
  * hold its lock while it completes calls, or closing a worker could deadlock the whole client.
  */
 class RequestSenderTest {
+    @AutoClose
     private final RemoteBackend withoutServer = new RemoteBackend(
             "client",
             Duration.ofSeconds(10),
@@ -28,11 +30,6 @@ class RequestSenderTest {
             Clock.SYSTEM);
 
     private final CompletableFuture<Boolean> anotherThreadSubmitted = new CompletableFuture<>();
-
-    @AfterEach
-    void close() {
-        withoutServer.close();
-    }
 
     @Test
     void otherThreadsCanSubmitDuringASkippedCommandsCallback() {

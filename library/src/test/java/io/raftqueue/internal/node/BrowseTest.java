@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -32,14 +33,10 @@ class BrowseTest {
     private static final int WAITING = 300;
     private static final int BROWSES = 2_000;
 
+    @AutoClose
     private final SingleNodeFixture fixture = new SingleNodeFixture();
     private final RaftQueue<String> queue = fixture.queue();
     private final AtomicBoolean stop = new AtomicBoolean();
-
-    @AfterEach
-    void close() {
-        fixture.close();
-    }
 
     /**
      * Sends and takes in batches in the background. Sends come first, so the depth never drops below its initial value.

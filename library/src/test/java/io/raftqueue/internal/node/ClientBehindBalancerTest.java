@@ -51,8 +51,7 @@ class ClientBehindBalancerTest {
     private static final String APPLY = "\r\n\r\n\2\0\1";
 
     private final SingleNodeFixture fixture = new SingleNodeFixture();
-    private final HttpAdapter http =
-            HttpAdapter.builder(fixture.node).address("localhost:0").start();
+    private final HttpAdapter http = fixture.serve();
     private final StubServer balancer = StubServer.withRule(this::forward);
     private final BackoffSkippingClock clock = new BackoffSkippingClock();
     private final AtomicInteger requests = new AtomicInteger();
@@ -76,7 +75,6 @@ class ClientBehindBalancerTest {
     void close() throws IOException {
         clock.close(client);
         balancer.close();
-        http.close();
         fixture.close();
     }
 

@@ -61,8 +61,7 @@ class ClientLanesTest {
     private static final Duration TICK = Duration.ofMillis(20);
 
     private final SingleNodeFixture fixture = new SingleNodeFixture(16 << 20, 1 << 20);
-    private final HttpAdapter http =
-            HttpAdapter.builder(fixture.node).address("localhost:0").start();
+    private final HttpAdapter http = fixture.serve();
     private final StubServer balancer = StubServer.withRule(this::forward);
     private final BackoffSkippingClock clock = new BackoffSkippingClock();
     private final RaftQueueClient client = WritePath.CALLER.connect(clock, balancer.address());
@@ -76,7 +75,6 @@ class ClientLanesTest {
         largeMayPass.complete(null);
         clock.close(client);
         balancer.close();
-        http.close();
         fixture.close();
     }
 

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
@@ -53,16 +54,12 @@ class ClientOperationsTest {
     private static final Set<String> ACCESSORS = Set.of(
             "id", "payload", "message", "deliveryCount", "receipt", "leaseRemaining", "checkpoint", "isCancelled");
 
+    @AutoClose
     private static ReplaceableCluster shared;
 
     @BeforeAll
     static void start() {
         shared = new ReplaceableCluster();
-    }
-
-    @AfterAll
-    static void stop() {
-        shared.close();
     }
 
     private static RaftQueueClient connect(WritePath path, Clock clock) {

@@ -33,8 +33,7 @@ import org.junit.jupiter.api.Timeout;
 class ClientTimingTest {
     private final ManualClock clock = new ManualClock();
     private final SingleNodeFixture healthy = SingleNodeFixture.forLargeMessages();
-    private final HttpAdapter http =
-            HttpAdapter.builder(healthy.node).address("localhost:0").start();
+    private final HttpAdapter http = healthy.serve();
     private final StubServer frozen = StubServer.withRule((connection, request) -> StubServer.NO_RESPONSE);
     private ConnectedClient client;
 
@@ -46,7 +45,6 @@ class ClientTimingTest {
             return closed.isDone();
         });
         frozen.close();
-        http.close();
         healthy.close();
     }
 

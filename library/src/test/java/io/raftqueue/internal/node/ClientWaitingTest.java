@@ -32,8 +32,7 @@ class ClientWaitingTest {
     private static final Duration LONG = Duration.ofHours(1);
 
     private final SingleNodeFixture fixture = new SingleNodeFixture();
-    private final HttpAdapter http =
-            HttpAdapter.builder(fixture.node).address("localhost:0").start();
+    private final HttpAdapter http = fixture.serve();
     private final StubServer balancer = StubServer.withRule(this::forward);
     private final RaftQueueClient client =
             RaftQueueClient.builder().to(balancer.address()).open();
@@ -45,7 +44,6 @@ class ClientWaitingTest {
     void close() throws IOException {
         client.close();
         balancer.close();
-        http.close();
         fixture.close();
     }
 

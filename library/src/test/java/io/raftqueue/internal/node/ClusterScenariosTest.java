@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(180)
 class ClusterScenariosTest {
     /** Shared by scenarios that stop no node and leave the queue empty. */
+    @AutoClose
     private static ClusterFixture shared;
 
     @TempDir
@@ -38,11 +40,6 @@ class ClusterScenariosTest {
     @BeforeAll
     static void start(@TempDir Path directory) {
         shared = ClusterFixture.started(directory, 3);
-    }
-
-    @AfterAll
-    static void stop() {
-        shared.close();
     }
 
     private static FutureTask<String> taking(RaftQueue<String> queue) {

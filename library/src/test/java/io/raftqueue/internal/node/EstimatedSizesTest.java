@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.Deliveries;
@@ -21,6 +22,7 @@ class EstimatedSizesTest {
     private static final int LARGE = 200;
     private static final int LARGE_BYTES = 100_000;
 
+    @AutoClose
     private final SingleNodeFixture fixture = new SingleNodeFixture(64 << 20, LARGE_BYTES);
     private RaftQueue<byte[]> queue;
 
@@ -39,11 +41,6 @@ class EstimatedSizesTest {
         }
         assertThat(queue.deadLetters().requeueFirst(LARGE)).isEqualTo(LARGE);
         assertThat(fixture.replica.queueStats("q").bytes()).isLessThan(LARGE * LARGE_BYTES / 2);
-    }
-
-    @AfterEach
-    void close() {
-        fixture.close();
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -25,16 +26,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** All messages of one tenant fail, on a real node. It has the first turn, and five times the messages of the other. */
 class FailingTenantTest {
+    @AutoClose
     private static final RaftNode NODE = RaftNode.temporary();
     private static final int GOOD = 10;
 
     private final RaftQueue<String> queue = NODE.queue(UUID.randomUUID().toString(), PayloadCodec.string());
     private final List<Long> handled = new CopyOnWriteArrayList<>();
-
-    @AfterAll
-    static void closeNode() {
-        NODE.close();
-    }
 
     @BeforeEach
     void send() {

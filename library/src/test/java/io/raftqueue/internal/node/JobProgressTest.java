@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -23,13 +24,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(60)
 class JobProgressTest {
     private final ManualClock clock = new ManualClock();
+
+    @AutoClose
     private final SingleNodeFixture fixture = new SingleNodeFixture(AccessMode.MEMBER, clock, 1 << 20, 1_000);
     private final RaftQueue<String> queue = fixture.queue();
-
-    @AfterEach
-    void close() {
-        fixture.close();
-    }
 
     @Test
     void progressThatAnOlderMemberCannotStoreIsLoggedAndWrittenAfterItsUpgrade() throws Exception {

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -47,17 +48,13 @@ class JobsTest {
     private static final Duration LONG = Duration.ofHours(1);
     private static final SendOptions REMINDER = SendOptions.none().name("reminder-17");
 
+    @AutoClose
     private final SingleNodeFixture fixture;
     private final RaftQueue<String> queue;
 
     JobsTest(SingleNodeFixture.AccessMode mode) {
         fixture = new SingleNodeFixture(mode, 1 << 20, 10_000);
         queue = fixture.queue();
-    }
-
-    @AfterEach
-    void close() {
-        fixture.close();
     }
 
     private static SendOptions priority(int value) {

@@ -39,8 +39,7 @@ class LargeMessagesOnAClientTest {
     private final SingleNodeFixture fixture = new SingleNodeFixture(64 << 20, 1 << 20);
 
     @AutoClose
-    private final HttpAdapter http =
-            HttpAdapter.builder(fixture.node).address("localhost:0").start();
+    private final HttpAdapter http = fixture.serve();
 
     static final class Listeners {
         public static void main(String[] arguments) throws IOException, InterruptedException {

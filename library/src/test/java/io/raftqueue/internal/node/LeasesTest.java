@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -51,6 +52,8 @@ class LeasesTest {
     private static final Duration LONG = Duration.ofHours(1);
 
     private final AccessMode mode;
+
+    @AutoClose
     private final SingleNodeFixture fixture;
     private final RaftQueue<String> queue;
 
@@ -58,11 +61,6 @@ class LeasesTest {
         this.mode = mode;
         fixture = new SingleNodeFixture(mode, 10_000, 1_000);
         queue = fixture.queue();
-    }
-
-    @AfterEach
-    void close() {
-        fixture.close();
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -55,14 +56,10 @@ import org.junit.jupiter.api.Timeout;
 class MisbehavingUserCodeTest {
     private static final Duration ENDLESS = Duration.ofSeconds(Long.MAX_VALUE);
 
+    @AutoClose
     private final SingleNodeFixture fixture = new SingleNodeFixture();
     private final RaftQueue<String> queue = fixture.queue();
     private final Set<String> handled = ConcurrentHashMap.newKeySet();
-
-    @AfterEach
-    void close() {
-        fixture.close();
-    }
 
     /** An exception whose {@code getMessage()} throws. */
     private static final class BrokenMessageException extends RuntimeException {

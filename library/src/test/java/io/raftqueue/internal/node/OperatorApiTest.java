@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
@@ -35,17 +36,13 @@ import org.junit.jupiter.params.provider.ArgumentsSource;
 @ParameterizedClass
 @ArgumentsSource(AccessModes.class)
 class OperatorApiTest {
+    @AutoClose
     private final SingleNodeFixture fixture;
     private final RaftQueue<String> queue;
 
     OperatorApiTest(AccessMode mode) {
         fixture = new SingleNodeFixture(mode, 10_000, 1_000);
         queue = fixture.queue();
-    }
-
-    @AfterEach
-    void close() {
-        fixture.close();
     }
 
     private MessageStatus<String> status(long id) {

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -39,6 +40,8 @@ class OutcomesTest {
     record Export(String url, int rows) {}
 
     private final SingleNodeFixture.AccessMode mode;
+
+    @AutoClose
     private final SingleNodeFixture fixture;
     private final RaftQueue<String> queue;
 
@@ -47,11 +50,6 @@ class OutcomesTest {
         fixture = new SingleNodeFixture(mode, 1 << 20, MAX_BYTES);
         queue = fixture.queue();
         queue.changeSettings(Map.of("keepOutcomes", "1h"));
-    }
-
-    @AfterEach
-    void close() {
-        fixture.close();
     }
 
     private List<Long> send(int count) {

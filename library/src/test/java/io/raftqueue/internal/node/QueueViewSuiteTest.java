@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.testing.QueueTestSuiteBuilder;
@@ -38,14 +39,10 @@ class QueueViewSuiteTest {
     /** Queues are deleted at this count, because a node allows at most 1,000. */
     private static final int MAX_QUEUES = 200;
 
+    @AutoClose
     private static final RaftNode NODE = TestNodes.temporary();
     private static final List<String> QUEUES = new ArrayList<>();
     private static int created;
-
-    @AfterAll
-    static void close() {
-        NODE.close();
-    }
 
     private static Queue<String> queue(String... elements) {
         if (QUEUES.size() == MAX_QUEUES) {

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -30,6 +31,8 @@ import org.junit.jupiter.params.provider.ArgumentsSource;
 @ArgumentsSource(AccessModes.class)
 class QueueViewTest {
     private final AccessMode mode;
+
+    @AutoClose
     private final SingleNodeFixture fixture;
     private final BlockingQueue<String> view;
 
@@ -37,11 +40,6 @@ class QueueViewTest {
         this.mode = mode;
         fixture = new SingleNodeFixture(mode);
         view = fixture.queue().asBlockingQueue();
-    }
-
-    @AfterEach
-    void close() {
-        fixture.close();
     }
 
     private void limit(long messages) {

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -48,6 +49,7 @@ class RepairClusterTest {
             .mapToObj(i -> "order %04d".formatted(i) + ".".repeat(100))
             .toList();
 
+    @AutoClose
     private ClusterFixture cluster;
 
     @BeforeEach
@@ -55,11 +57,6 @@ class RepairClusterTest {
         cluster = new ClusterFixture(directory, 3)
                 .with((node, builder) -> builder.diskWatermarkBytes(0).timeout(TIMEOUT))
                 .startAll();
-    }
-
-    @AfterEach
-    void stop() {
-        cluster.close();
     }
 
     private RaftQueue<String> queue(int node, String name) {

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -44,6 +45,8 @@ import org.junit.jupiter.params.provider.ArgumentsSource;
 class ReplicatedQueueTest {
     private final List<String> full = new CopyOnWriteArrayList<>();
     private final AccessMode mode;
+
+    @AutoClose
     private final SingleNodeFixture fixture;
     private final RaftQueue<String> queue;
 
@@ -56,11 +59,6 @@ class ReplicatedQueueTest {
             }
         });
         queue = fixture.queue();
-    }
-
-    @AfterEach
-    void close() {
-        fixture.close();
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -24,16 +25,12 @@ import org.junit.jupiter.api.Timeout;
 class ResultsTest {
     private static final int SERVER_LIMIT = 1_000;
 
+    @AutoClose
     private final SingleNodeFixture fixture = new SingleNodeFixture(1 << 20, SERVER_LIMIT);
     private final RaftQueue<String> queue = fixture.queue();
 
     ResultsTest() {
         queue.changeSettings(Map.of("keepOutcomes", "1h", "maxDeliveries", "1", "lease", "1h"));
-    }
-
-    @AfterEach
-    void close() {
-        fixture.close();
     }
 
     private <R> MessageOutcome doneWith(R result, PayloadCodec<R> codec) throws InterruptedException {

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.Deliveries;
@@ -15,12 +16,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class RetriedBatchTest {
     private static final int FAILED = 10;
 
+    @AutoClose
     private final SingleNodeFixture fixture = new SingleNodeFixture(64 << 20, 1 << 20);
-
-    @AfterEach
-    void close() {
-        fixture.close();
-    }
 
     @ParameterizedTest
     @CsvSource({"200, true", "16000, true", "16000, false"})

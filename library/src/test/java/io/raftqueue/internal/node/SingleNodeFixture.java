@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import java.util.ArrayList;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.Delivery;
@@ -52,7 +53,7 @@ public final class SingleNodeFixture implements AutoCloseable {
 
     public final ReplicatedNode node;
     public final InMemoryReplica replica;
-    private final @Nullable HttpAdapter http;
+    private final List<HttpAdapter> servers = new ArrayList<>();
     private final @Nullable RaftQueueClient client;
     private Runnable closeProxy = () -> {};
 
@@ -92,13 +93,10 @@ public final class SingleNodeFixture implements AutoCloseable {
                 nodeOptions -> opened[0] = new InMemoryReplica(nodeOptions, nodeClock),
                 memory);
         replica = opened[0];
-        http = mode == AccessMode.MEMBER
-                ? null
-                : HttpAdapter.builder(node).address("localhost:0").start();
-        client = http == null
+        client = mode == AccessMode.MEMBER
                 ? null
                 : new ConnectedClient(
-                        ServerAddresses.parse(List.of(route(mode, http))).all(),
+                        ServerAddresses.parse(List.of(route(mode, serve()))).all(),
                         null,
                         () -> null,
                         Duration.ofSeconds(60),
@@ -110,6 +108,13 @@ public final class SingleNodeFixture implements AutoCloseable {
     /** Returns a node whose size limits are far above those of an HTTP server in front of it. */
     public static SingleNodeFixture forLargeMessages() {
         return new SingleNodeFixture(64 << 20, 16 << 20);
+    }
+
+    /** Starts an HTTP server, which closes with this fixture. */
+    public HttpAdapter serve() {
+        HttpAdapter http = HttpAdapter.builder(node).address("localhost:0").start();
+        servers.add(http);
+        return http;
     }
 
     /** Returns the number of callers on the node that wait for a message of this queue. */
@@ -196,8 +201,8 @@ public final class SingleNodeFixture implements AutoCloseable {
         if (client != null) {
             client.close();
             closeProxy.run();
-            http.close();
-        }
+}
+servers.forEach(HttpAdapter::close);
         node.close();
     }
 }

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import org.junit.jupiter.api.AutoClose;
 import io.raftqueue.RaftQueue;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -7,14 +8,10 @@ import org.junit.jupiter.api.AfterEach;
 
 /** Base class that gives each test its own node and the queue {@code orders}. */
 abstract class SingleNodeTestBase {
+    @AutoClose
     final SingleNodeFixture fixture = new SingleNodeFixture();
     final InMemoryReplica replica = fixture.replica;
     final RaftQueue<String> queue = fixture.queue();
-
-    @AfterEach
-    void close() {
-        fixture.close();
-    }
 
     /** Starts a poll that waits longer than any test runs. */
     CompletableFuture<String> longPoll() {

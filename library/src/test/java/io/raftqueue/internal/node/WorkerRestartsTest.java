@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -43,6 +44,8 @@ class WorkerRestartsTest {
     private final WorkerOptions options =
             WorkerOptions.of(1).drain(Duration.ZERO).onFailure(failures::add);
     private final Semaphore started = new Semaphore(0);
+
+    @AutoClose
     private final SingleNodeFixture fixture;
     private final RaftQueue<String> queue;
 
@@ -50,11 +53,6 @@ class WorkerRestartsTest {
         fixture = new SingleNodeFixture(mode, clock, 1 << 20, 1_000);
         queue = fixture.queue();
         queue.set(SettingKey.MAX_DELIVERIES.to(2), SettingKey.LEASE.to(Duration.ofMinutes(5)));
-    }
-
-    @AfterEach
-    void close() {
-        fixture.close();
     }
 
     private void runUntilInterrupted() throws InterruptedException {

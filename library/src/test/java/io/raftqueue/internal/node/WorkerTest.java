@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -48,6 +49,8 @@ import org.junit.jupiter.params.provider.ArgumentsSource;
 @ArgumentsSource(AccessModes.class)
 class WorkerTest {
     private final AccessMode mode;
+
+    @AutoClose
     private final SingleNodeFixture fixture;
     private final RaftQueue<String> queue;
     private final Set<String> handled = ConcurrentHashMap.newKeySet();
@@ -56,11 +59,6 @@ class WorkerTest {
         this.mode = mode;
         fixture = new SingleNodeFixture(mode, 1 << 20, 1_000);
         queue = fixture.queue();
-    }
-
-    @AfterEach
-    void close() {
-        fixture.close();
     }
 
     private static List<String> messages(int count) {

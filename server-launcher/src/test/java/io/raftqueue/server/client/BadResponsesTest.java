@@ -1,5 +1,7 @@
 package io.raftqueue.server.client;
 
+import static io.raftqueue.server.client.CommandRun.against;
+import io.raftqueue.http.ServedNodeFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -32,27 +34,11 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests commands against a node that dies mid-response, a proxy whose node is down, and a server that is not a node.
  */
 @Timeout(60)
-class BadResponsesTest {
+class BadResponsesTest extends ServedNodeFixture {
     private static final String NO_LEADER = "{\"type\":\"urn:raftqueue:not-applied:no-leader\"}";
-
-    private static RaftNode node;
-    private static HttpAdapter http;
 
     private final List<StubServer> servers = new ArrayList<>();
     private final AtomicInteger requests = new AtomicInteger();
-
-    @BeforeAll
-    static void start() throws InterruptedException {
-        node = RaftNode.temporary();
-        node.awaitReady(Duration.ofSeconds(60));
-        http = HttpAdapter.builder(node).address("localhost:0").start();
-    }
-
-    @AfterAll
-    static void stop() {
-        http.close();
-        node.close();
-    }
 
     @AfterEach
     void stopOthers() {
@@ -69,14 +55,10 @@ class BadResponsesTest {
         return new HostPort("127.0.0.1", server.socketAddress().getPort());
     }
 
-    private static CommandRun queue(String servers, String... arguments) {
-        return CommandRun.queue(Map.of(ServerOptions.SERVER, servers, "HOME", "/nonexistent"), arguments);
-    }
-
     @ParameterizedTest
     @CsvSource({"201, 9", "502, 0"})
     void failsOverToNextServer(int status, int missing) throws IOException {
-        CommandRun sent = queue(server(status, "{", missing) + "," + http.address(), "send", "next", "x");
+        CommandRun sent = against(server(status, "{", missing) + "," + http.address(), "send", "next", "x");
 
         assertThat(sent.err()).isEmpty();
         assertThat(sent.out()).startsWith("{\"id\":");
@@ -88,7 +70,7 @@ class BadResponsesTest {
      */
     @Test
     void purgeIsNotRetriedAfterProxy503() throws IOException {
-        queue(http.address(), "send", "kept", "x");
+        against(http.address(), "send", "kept", "x");
         var client = new ClusterClient(
                 ServerAddresses.parse(List.of(server(503, "reset", 0) + "," + http.address()))
                         .all(),
@@ -108,7 +90,7 @@ class BadResponsesTest {
                         ? StubServer.lastResponse(204, new byte[0], 0)
                         : truncate.respond(connection, request);
 
-        CommandRun backup = queue(truncating + "," + http.address(), "backup", directory.toString());
+        CommandRun backup = against(truncating + "," + http.address(), "backup", directory.toString());
 
         assertThat(backup.err()).isEmpty();
         assertThat(requests).as("a hung server would be waited for again").hasValue(1);
@@ -119,7 +101,7 @@ class BadResponsesTest {
     void webPageInsteadOfBackupIsNotBlamedOnDisk(String page, @TempDir Path directory) throws IOException {
         HostPort other = server(200, page, 0);
 
-        CommandRun backup = queue(other.toString(), "backup", directory.toString());
+        CommandRun backup = against(other.toString(), "backup", directory.toString());
 
         assertThat(backup.code()).isEqualTo(CommandFailure.RUNTIME);
         assertThat(backup.err())
@@ -142,7 +124,7 @@ class BadResponsesTest {
     /** A static file server responds to a POST like this. */
     @Test
     void notImplementedMeansNothingWasStored() throws IOException {
-        CommandRun sent = queue(server(501, "<html>", 0).toString(), "send", "orders", "x");
+        CommandRun sent = against(server(501, "<html>", 0).toString(), "send", "orders", "x");
 
         assertThat(sent.err()).contains("set --server to the HTTP address").doesNotContain("may or may not be stored");
         assertThat(requests).hasValue(1);
@@ -150,7 +132,7 @@ class BadResponsesTest {
 
     @Test
     void statusFailsOver() throws IOException {
-        CommandRun status = queue(server(200, "{", 9) + "," + http.address(), "status");
+        CommandRun status = against(server(200, "{", 9) + "," + http.address(), "status");
 
         assertThat(status.err()).isEmpty();
         assertThat(status.code()).isZero();
@@ -158,9 +140,9 @@ class BadResponsesTest {
 
     @Test
     void ackSkipsServerThatFailedTheLease() throws IOException {
-        queue(http.address(), "send", "acked", "x");
+        against(http.address(), "send", "acked", "x");
 
-        CommandRun received = queue(server(503, NO_LEADER, 0) + "," + http.address(), "receive", "acked");
+        CommandRun received = against(server(503, NO_LEADER, 0) + "," + http.address(), "receive", "acked");
 
         assertThat(received.out()).contains("\"payload\":\"x\"");
         assertThat(requests).as("a hung server would be waited for again").hasValue(1);
@@ -178,7 +160,7 @@ class BadResponsesTest {
         "members add node04 localhost:1, <html>"
     })
     void okFromForeignServerIsNotSuccess(String line, String body) throws IOException {
-        CommandRun result = queue(server(200, body, 0).toString(), line.split(" "));
+        CommandRun result = against(server(200, body, 0).toString(), line.split(" "));
 
         assertThat(result.code()).isEqualTo(CommandFailure.RUNTIME);
         assertThat(result.err()).hasLineCount(1).contains("set --server to the HTTP address of a RaftQueue node");

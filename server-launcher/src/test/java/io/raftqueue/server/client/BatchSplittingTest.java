@@ -1,5 +1,9 @@
 package io.raftqueue.server.client;
 
+import java.time.Duration;
+import io.raftqueue.server.client.messages.QueueClient;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import io.raftqueue.server.client.terminal.CommandFailure;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -7,7 +11,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 
-/** Tests a queue that is limited to ten messages and is drained before each request. */
+/** Tests how lines are grouped into batches, and how a batch that does not fit is split. */
 class BatchSplittingTest extends ProxiedNodeFixture {
     private final List<String> received = new CopyOnWriteArrayList<>();
 
@@ -19,7 +23,8 @@ class BatchSplittingTest extends ProxiedNodeFixture {
     }
 
     /**
-     * The fifth attempt with all twenty messages fails the command, which would otherwise retry for 30 s or 11 minutes.
+     * Limits the queue to ten messages, and drains it before each request. The fifth attempt with all twenty messages
+     * fails the command, which would otherwise retry for 30 s or 11 minutes.
      */
     private void limitQueue() {
         queue.configure(settings -> settings.maxMessages(10));
@@ -55,5 +60,29 @@ class BatchSplittingTest extends ProxiedNodeFixture {
 
         received.addAll(stored());
         assertThat(received).as(imported.toString()).isEqualTo(numbers(20));
+    }
+
+    @Test
+    void headersCountTowardsBatchSize() {
+        injectFaults(sending(), ProxiedNodeFixture::forbid);
+        CommandRun sent = runWithStdin(numbers(1_000), "send", name, "--header=h=" + "x".repeat(20_000));
+        assertThat(sent.err()).startsWith("lines 1 to 419 were not sent");
+    }
+
+    @Test
+    void negativeSkipIsUsageError() {
+        assertThat(runWithStdin(numbers(1), "send", name, "--skip=-3").code()).isEqualTo(CommandFailure.USAGE);
+        assertThat(stored()).isEmpty();
+    }
+
+    /** The remedy for a full queue covers both limits. */
+    @Test
+    void remedyMentionsMaxBytes() throws InterruptedException {
+        queue.configure(settings -> settings.maxBytes(3));
+        try (QueueClient client = connect(Duration.ofSeconds(30))) {
+            assertThatThrownBy(() -> client.send(name, List.of(outgoing("12345"))))
+                    .isInstanceOf(CommandFailure.class)
+                    .hasMessageEndingWith("maxMessages or maxBytes");
+        }
     }
 }

@@ -1,5 +1,7 @@
 package io.raftqueue.server.client;
 
+import java.io.InputStream;
+import io.raftqueue.server.CommandLines;
 import io.raftqueue.server.Main;
 import io.raftqueue.server.client.terminal.Output;
 import java.io.StringWriter;
@@ -11,11 +13,26 @@ public record CommandRun(int code, String out, String err) {
     public static CommandRun queue(Map<String, String> environment, String... arguments) {
         var out = new StringWriter();
         var err = new StringWriter();
-        int code = Main.commandLine(environment)
+        int code = CommandLines.of(arguments, environment)
                 .setOut(Output.withLineFeeds(out))
                 .setErr(Output.withLineFeeds(err))
                 .execute(arguments);
         return new CommandRun(code, out.toString(), err.toString());
+    }
+
+    /** Runs a command against these servers, without the user's contexts. */
+    public static CommandRun against(String servers, String... arguments) {
+        return queue(Map.of(ServerOptions.SERVER, servers, "HOME", "/nonexistent"), arguments);
+    }
+
+    static CommandRun withStdin(InputStream stdin, String servers, String... arguments) {
+        InputStream original = System.in;
+        System.setIn(stdin);
+        try {
+            return against(servers, arguments);
+        } finally {
+            System.setIn(original);
+        }
     }
 
     public List<String> lines() {

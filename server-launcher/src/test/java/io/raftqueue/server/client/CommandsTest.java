@@ -1,5 +1,6 @@
 package io.raftqueue.server.client;
 
+import io.raftqueue.http.ServedNodeFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.RaftNode;
@@ -34,35 +35,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the message and queue commands against a real node. Each test uses its own queue. */
-class CommandsTest {
-    private static RaftNode node;
-    private static HttpAdapter http;
-
-    @BeforeAll
-    static void start() throws InterruptedException {
-        node = RaftNode.temporary();
-        node.awaitReady(Duration.ofSeconds(60));
-        http = HttpAdapter.builder(node).address("localhost:0").start();
-    }
-
-    @AfterAll
-    static void stop() {
-        http.close();
-        node.close();
-    }
-
+class CommandsTest extends ServedNodeFixture {
     private static CommandRun queue(String... arguments) {
-        return CommandRun.queue(Map.of(ServerOptions.SERVER, http.address(), "HOME", "/nonexistent"), arguments);
+        return CommandRun.against(http.address(), arguments);
     }
 
     private static CommandRun queueWithStdin(byte[] stdin, String... arguments) {
-        InputStream originalStdin = System.in;
-        System.setIn(new ByteArrayInputStream(stdin));
-        try {
-            return queue(arguments);
-        } finally {
-            System.setIn(originalStdin);
-        }
+        return CommandRun.withStdin(new ByteArrayInputStream(stdin), http.address(), arguments);
     }
 
     private static CommandRun queueWithStdin(String stdin, String... arguments) {

@@ -52,12 +52,6 @@ class FlakyProxyTest extends ProxiedNodeFixture {
         return forward(request);
     }
 
-    private static List<String> stored(String queue) {
-        return node.queue(queue, PayloadCodec.string()).browse(999).stream()
-                .map(Message::payload)
-                .toList();
-    }
-
     private void assertLinesStoredOnce(int count) {
         List<String> lines = IntStream.range(0, count).mapToObj(i -> "m" + i).toList();
         assertThat(runWithStdin(lines, "send", name).lines()).containsExactly("{\"sent\":" + count + "}");

@@ -1,5 +1,6 @@
 package io.raftqueue.server.client;
 
+import io.raftqueue.http.ServedNodeFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -27,37 +28,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that exported messages are imported into a running cluster without duplicates. */
-class ImportCommandTest {
-    private static RaftNode node;
-    private static HttpAdapter http;
-
+class ImportCommandTest extends ServedNodeFixture {
     @TempDir
     Path directory;
-
-    @BeforeAll
-    static void start() throws InterruptedException {
-        node = RaftNode.temporary();
-        node.awaitReady(Duration.ofSeconds(60));
-        http = HttpAdapter.builder(node).address("localhost:0").start();
-    }
-
-    @AfterAll
-    static void stop() {
-        http.close();
-        node.close();
-    }
 
     private static CommandRun imported(String lines, String... options) {
         String[] arguments = new String[options.length + 1];
         arguments[0] = "import";
         System.arraycopy(options, 0, arguments, 1, options.length);
-        InputStream originalStdin = System.in;
-        System.setIn(new ByteArrayInputStream(lines.getBytes(StandardCharsets.UTF_8)));
-        try {
-            return CommandRun.queue(Map.of(ServerOptions.SERVER, http.address(), "HOME", "/nonexistent"), arguments);
-        } finally {
-            System.setIn(originalStdin);
-        }
+        return CommandRun.withStdin(new ByteArrayInputStream(lines.getBytes(StandardCharsets.UTF_8)), http.address(), arguments);
     }
 
     private static long size(String queue) {

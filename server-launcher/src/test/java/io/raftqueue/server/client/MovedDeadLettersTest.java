@@ -314,7 +314,7 @@ class MovedDeadLettersTest extends ProxiedNodeFixture {
     }
 
     @AfterEach
-    void deleteQueues() {
+    void deleteOwnQueues() {
         List.of(queue, other, parked)
                 .forEach(each -> node.deleteQueue(each.name()).join());
     }

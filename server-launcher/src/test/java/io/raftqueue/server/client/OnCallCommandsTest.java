@@ -1,5 +1,7 @@
 package io.raftqueue.server.client;
 
+import io.raftqueue.simulation.Resources;
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -31,24 +33,25 @@ import org.junit.jupiter.api.condition.OS;
 class OnCallCommandsTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-    private final RaftNode node = RaftNode.temporary();
+    @AutoClose
+    private final Resources resources = new Resources();
+
+    private final RaftNode node = resources.add(RaftNode.temporary());
+    private final HttpAdapter http = resources.add(HttpAdapter.builder(node).address("localhost:0").start());
     private final RaftQueue<String> orders = node.queue("orders", PayloadCodec.string());
-    private HttpAdapter http;
 
     @BeforeEach
-    void start() throws InterruptedException {
+    void awaitReady() throws InterruptedException {
         node.awaitReady(TIMEOUT);
-        http = HttpAdapter.builder(node).address("localhost:0").start();
-    }
-
-    @AfterEach
-    void stop() {
-        http.close();
-        node.close();
     }
 
     private CommandRun queue(String line) {
         return CommandRun.queue(Map.of("RAFTQUEUE_SERVER", http.address()), line.split(" "));
+    }
+
+    private void work(String script) {
+        CommandRun work = CommandRun.against(http.address(), "work", "orders", "--until-empty", "--", "sh", "-c", script);
+        assertThat(work.code()).as(work.toString()).isZero();
     }
 
     private void deadLetter(String error) {
@@ -115,16 +118,7 @@ class OnCallCommandsTest {
         orders.sendAll(List.of("customer 1", "customer 22", "customer 333", "stock 4"));
         String script = "m=$(cat); { echo \"no $m\"; i=0; while [ $i -lt 60 ]; do i=$((i+1));"
                 + " echo \"    at some.Class.method($m)\"; done; } >&2; exit 100";
-        CommandRun work = CommandRun.queue(
-                Map.of("RAFTQUEUE_SERVER", http.address()),
-                "work",
-                "orders",
-                "--until-empty",
-                "--",
-                "sh",
-                "-c",
-                script);
-        assertThat(work.code()).as(work.toString()).isZero();
+        work(script);
 
         assertThat(queue("errors orders --json").lines())
                 .satisfiesExactly(
@@ -159,17 +153,7 @@ class OnCallCommandsTest {
                 "frames() { i=0; while [ $i -lt 90 ]; do i=$((i+1)); echo '    at some.Class.method()'; done; };"
                         + " { echo cannot ship; for n in $(seq 50); do frames; done; echo \"Caused by: $(cat)\"; frames; } >&2; exit 100";
 
-        CommandRun work = CommandRun.queue(
-                Map.of("RAFTQUEUE_SERVER", http.address()),
-                "work",
-                "orders",
-                "--until-empty",
-                "--",
-                "sh",
-                "-c",
-                script);
-
-        assertThat(work.code()).as(work.toString()).isZero();
+        work(script);
         assertThat(queue("errors orders --json=false").out())
                 .contains("cannot ship … Caused by: refused", "cannot ship … Caused by: malformed");
     }

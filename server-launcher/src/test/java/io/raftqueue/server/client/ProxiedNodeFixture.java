@@ -1,5 +1,7 @@
 package io.raftqueue.server.client;
 
+import io.raftqueue.http.ServedNodeFixture;
+import org.junit.jupiter.api.AutoClose;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -41,17 +43,15 @@ import org.junit.jupiter.api.Timeout;
 
 /** A node behind a proxy that injects faults into the raw bytes of requests and responses. */
 @Timeout(60)
-public abstract class ProxiedNodeFixture {
-    static RaftNode node;
-    static HttpAdapter http;
-
-    protected final String name = "q" + UUID.randomUUID();
+public abstract class ProxiedNodeFixture extends ServedNodeFixture {
     public final RaftQueue<String> queue = node.queue(name, PayloadCodec.string());
 
     private record PlannedFault(Predicate<String> request, Fault fault) {}
 
     private final List<PlannedFault> planned = new CopyOnWriteArrayList<>();
     private volatile Fault usual = ProxiedNodeFixture::forward;
+
+    @AutoClose
     private StubServer proxy;
 
     /** Takes a complete request, and returns the bytes that the client receives before the connection closes. */
@@ -59,27 +59,9 @@ public abstract class ProxiedNodeFixture {
         String respond(String request) throws IOException, InterruptedException, ExecutionException;
     }
 
-    @BeforeAll
-    static void start() throws InterruptedException {
-        node = RaftNode.temporary();
-        node.awaitReady(Duration.ofSeconds(30));
-        http = HttpAdapter.builder(node).address("127.0.0.1:0").start();
-    }
-
-    @AfterAll
-    static void stop() {
-        http.close();
-        node.close();
-    }
-
     @BeforeEach
     void startProxy() {
         proxy = StubServer.closingAfter((connection, request) -> respond(request));
-    }
-
-    @AfterEach
-    void stopProxy() {
-        proxy.close();
     }
 
     private byte[] respond(byte[] received) throws IOException, InterruptedException {
@@ -204,7 +186,7 @@ public abstract class ProxiedNodeFixture {
     }
 
     CommandRun run(String... arguments) {
-        return CommandRun.queue(Map.of(ServerOptions.SERVER, address().toString(), "HOME", "/nonexistent"), arguments);
+        return CommandRun.against(address().toString(), arguments);
     }
 
     CommandRun runWithStdin(List<String> lines, String... arguments) {
@@ -212,13 +194,7 @@ public abstract class ProxiedNodeFixture {
     }
 
     CommandRun runWithStdin(InputStream stdin, String... arguments) {
-        InputStream originalStdin = System.in;
-        System.setIn(stdin);
-        try {
-            return run(arguments);
-        } finally {
-            System.setIn(originalStdin);
-        }
+        return CommandRun.withStdin(stdin, address().toString(), arguments);
     }
 
     /** Returns {@code count} JSON lines: 1000000, 1000001, … */
@@ -227,6 +203,6 @@ public abstract class ProxiedNodeFixture {
     }
 
     List<String> stored() {
-        return queue.browse(Integer.MAX_VALUE).stream().map(Message::payload).toList();
+        return stored(name);
     }
 }

@@ -31,12 +31,6 @@ class TopicCommandsTest extends ProxiedNodeFixture {
         }
     }
 
-    private static List<String> stored(String queue) {
-        return node.queue(queue, PayloadCodec.string()).browse(999).stream()
-                .map(Message::payload)
-                .toList();
-    }
-
     private CommandRun succeed(String... arguments) {
         CommandRun run = run(arguments);
         assertThat(run.code()).as(run.err()).isZero();

@@ -1,5 +1,6 @@
 package io.raftqueue.server.jmx;
 
+import org.junit.jupiter.api.AutoClose;
 import static io.raftqueue.server.jmx.EveryInterface.WAIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -83,6 +84,7 @@ class SameAccessEverywhereTest {
 
     private static final String ARN = "arn:aws:sqs:us-east-1:000000000000:";
 
+    @AutoClose
     private static EveryInterface server;
     private static int queues;
 
@@ -581,11 +583,6 @@ class SameAccessEverywhereTest {
         server = new EveryInterface(directory, grants);
         Stream.of("shop-dead", "payroll").forEach(name -> local(name).configure(settings -> settings));
         assertThat(server.http("ops", "PUT /queues/shop.fifo {\"fifo\":true}")).isEqualTo(Outcome.SERVED);
-    }
-
-    @AfterAll
-    static void stop() {
-        server.close();
     }
 
     private static RaftQueue<String> local(String name) {

@@ -1,5 +1,6 @@
 package io.raftqueue.examples.shop;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -37,6 +38,7 @@ import tools.jackson.databind.json.JsonMapper;
 /** Starts the service once, with a temporary node and an in-memory database. */
 @Timeout(value = 2, unit = TimeUnit.MINUTES)
 class ShopApplicationTest {
+    @AutoClose
     private static ConfigurableApplicationContext service;
 
     @TempDir
@@ -53,11 +55,6 @@ class ShopApplicationTest {
                 "--raftqueue.temporary=true",
                 "--spring.datasource.url=jdbc:h2:mem:shop;MODE=PostgreSQL",
                 "--management.endpoint.health.show-components=always");
-    }
-
-    @AfterAll
-    static void stop() {
-        service.close();
     }
 
     private static HttpResponse<String> request(String path, String body) throws Exception {

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.base.lifecycle;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -10,12 +11,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class SupervisorTest {
+    @AutoClose
     private final Supervisor supervisor = new Supervisor("test");
-
-    @AfterEach
-    void close() {
-        supervisor.close();
-    }
 
     /** A class whose initializer ran out of memory throws this error ever after. */
     @Test

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.base.tls;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -36,6 +37,8 @@ class PlainToTlsTest {
     private static final int NODES = 3;
 
     private final TestAuthority shop = new TestAuthority("shop");
+
+    @AutoClose
     private ClusterFixture cluster;
 
     /** Callers use another node while one is being restarted, as behind a load balancer. */
@@ -51,11 +54,6 @@ class PlainToTlsTest {
     @BeforeEach
     void open() {
         cluster = ClusterFixture.started(directory, NODES);
-    }
-
-    @AfterEach
-    void close() {
-        cluster.close();
     }
 
     private Tls certificate(int node) {

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.clients;
 
+import org.junit.jupiter.api.AutoClose;
 import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -83,6 +84,7 @@ class ClientServiceTest {
     private final List<Command> submitted = new ArrayList<>();
 
     /** Commands and barriers complete on the calling thread, so a response that is not done is really held. */
+    @AutoClose
     private final InMemoryReplica replica = new InMemoryReplica(options, clock) {
         @Override
         public MessageBody body(long queueUid, long id) {
@@ -119,11 +121,6 @@ class ClientServiceTest {
     private UUID cluster = CLUSTER;
     private Error submitError;
     private LongPredicate unreadable = id -> false;
-
-    @AfterEach
-    void close() {
-        replica.close();
-    }
 
     private CompletableFuture<ProtocolResponse> start(ClientRequest request) {
         return service.respond(

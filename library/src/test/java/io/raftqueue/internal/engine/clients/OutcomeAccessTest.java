@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.clients;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.NodeOptions;
@@ -32,14 +33,11 @@ class OutcomeAccessTest {
 
     private final NodeOptions options = SingleNodeFixture.options(100);
     private final ManualClock clock = new ManualClock(0);
+
+    @AutoClose
     private final InMemoryReplica replica = new InMemoryReplica(options, clock);
     private final ClientService service =
             new ClientService(replica, replica, options, clock.newSteppedScheduler(), Runnable::run);
-
-    @AfterEach
-    void close() {
-        replica.close();
-    }
 
     private ProtocolResponse respond(ClientRequest request, ClientRole granted) {
         return ProtocolResponse.decode(service.respond(

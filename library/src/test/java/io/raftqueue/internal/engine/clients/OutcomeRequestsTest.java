@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.clients;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.NodeOptions;
@@ -29,6 +30,8 @@ class OutcomeRequestsTest {
     private final HeapBudget heap = new HeapBudget(8 << 20);
     private final NodeOptions options = SingleNodeFixture.options(100);
     private final ManualClock clock = new ManualClock(0);
+
+    @AutoClose
     private final InMemoryReplica replica = new InMemoryReplica(options, clock) {
         @Override
         public HeapBudget heap() {
@@ -37,11 +40,6 @@ class OutcomeRequestsTest {
     };
     private final ClientService service =
             new ClientService(replica, replica, options, clock.newSteppedScheduler(), Runnable::run);
-
-    @AfterEach
-    void close() {
-        replica.close();
-    }
 
     private CompletableFuture<ProtocolResponse> poll(long waitMillis, CompletableFuture<Void> endWait) {
         List<OutcomeLookup> lookups =

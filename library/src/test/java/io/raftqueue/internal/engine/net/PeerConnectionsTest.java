@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.net;
 
+import org.junit.jupiter.api.AutoClose;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -46,6 +47,8 @@ class PeerConnectionsTest {
     private final AtomicInteger failedThreadStarts = new AtomicInteger();
     private volatile CompletableFuture<Void> disk = CompletableFuture.completedFuture(null);
     private final AtomicInteger threadStartsToFail = new AtomicInteger();
+
+    @AutoClose
     private PeerConnections connections;
     private PeerPort.Listener listener;
     private int port;
@@ -81,11 +84,6 @@ class PeerConnectionsTest {
                 Transport.DIRECT, new HostPort("localhost", port), false, 1, null, listener, starter);
         connections.listen();
         connections.open();
-    }
-
-    @AfterEach
-    void close() {
-        connections.close();
     }
 
     private void start(Thread thread) {

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.replica;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -55,14 +56,10 @@ class CapacityScenariosTest {
     private static final int SPACE = 2_000_000;
     private static final int WATERMARK = 4_000_000;
 
+    @AutoClose
     private final SuppressedLogging silence = new SuppressedLogging();
     private final NodeScenario scenario = new NodeScenario(3);
     private long number;
-
-    @AfterEach
-    void restoreLogging() {
-        silence.close();
-    }
 
     @Test
     void smallestVoterLimitsWhatEveryMemberAcceptsEvenWhileItIsDown() {

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.replica;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.NodeOptions.Begin;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.Test;
 class ClockSkewMonitorTest {
     private static final long WALL_MILLIS = 1_700_000_000_000L;
 
+    @AutoClose
     private final LoggedLines lines = new LoggedLines(ClockSkewMonitor.class);
     private final IsolatedCore node = new IsolatedCore();
     private final ReplicaCore core = node.start(new Begin.Join("app1:3001"));
@@ -31,11 +33,6 @@ class ClockSkewMonitorTest {
                 core,
                 new AppendRequest(
                         1, 0, 0, 2, 0, List.of(IsolatedCore.configuration(1, false), IsolatedCore.voters(2))));
-    }
-
-    @AfterEach
-    void close() {
-        lines.close();
     }
 
     private long millis() {

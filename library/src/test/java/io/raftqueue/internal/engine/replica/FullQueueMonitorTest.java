@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.replica;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -34,12 +35,8 @@ import org.junit.jupiter.api.io.TempDir;
 class FullQueueMonitorTest {
     private static final long SECOND = Duration.ofSeconds(1).toNanos();
 
+    @AutoClose
     private final LoggedLines lines = new LoggedLines(FullQueueMonitor.class);
-
-    @AfterEach
-    void close() {
-        lines.close();
-    }
 
     private static Result submit(Replica replica, Command command) {
         return replica.submit(command, System.nanoTime() + 20 * SECOND).join();

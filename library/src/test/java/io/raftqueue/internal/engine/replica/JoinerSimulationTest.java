@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.replica;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -38,6 +39,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class JoinerSimulationTest {
     private static final int SEND_TIMEOUT_SECONDS = 2;
 
+    @AutoClose
     private final SuppressedLogging silence = new SuppressedLogging();
     private final List<CompletableFuture<Result>> sends = new ArrayList<>();
     private final SplittableRandom random;
@@ -59,11 +61,6 @@ class JoinerSimulationTest {
         scenario.followers().stream().limit(1).forEach(follower -> scenario.nodes.crash(follower, false));
         joiner = scenario.nodes.join(new Begin.AwaitJoin());
         joiner.sendsReports = seed / 2 % 2 == 0;
-    }
-
-    @AfterEach
-    void restoreLogging() {
-        silence.close();
     }
 
     @Test

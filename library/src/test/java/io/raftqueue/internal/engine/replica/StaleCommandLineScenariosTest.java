@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.replica;
 
+import org.junit.jupiter.api.AutoClose;
 import static io.raftqueue.internal.node.ClusterFixture.awaitVoters;
 import static io.raftqueue.internal.node.ClusterFixture.id;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -30,16 +31,12 @@ class StaleCommandLineScenariosTest {
     @TempDir
     Path directory;
 
+    @AutoClose
     private ClusterFixture cluster;
 
     @BeforeEach
     void choosePorts() {
         cluster = new ClusterFixture(directory, 5);
-    }
-
-    @AfterEach
-    void stopAll() {
-        cluster.close();
     }
 
     private void startThreeNodes() throws Exception {

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.replica;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.engine.log.disk.ReadFaults.Kind;
@@ -62,12 +63,8 @@ class TransientFaultSweepTest {
         }
     }
 
+    @AutoClose
     private final SuppressedLogging silence = new SuppressedLogging();
-
-    @AfterEach
-    void restoreLogging() {
-        silence.close();
-    }
 
     static Stream<Arguments> sweeps() {
         String selected = System.getProperty("sweep.only", "");

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.http.monitoring;
 
+import io.raftqueue.http.ServedNodeFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -33,26 +34,15 @@ import org.junit.jupiter.api.Test;
 
 /** Monitoring a node with many queues: idle ones cost no work, and long lists are complete. */
 @Tag("slow")
-class ManyQueuesTest {
+class ManyQueuesTest extends ServedNodeFixture {
     private static final int QUEUES = 950;
-
-    private static RaftNode node;
-    private static HttpAdapter http;
 
     @BeforeAll
     static void start() {
-        node = RaftNode.temporary();
-        http = HttpAdapter.builder(node).address("localhost:0").start();
-        IntStream.range(0, QUEUES)
+                IntStream.range(0, QUEUES)
                 .mapToObj(i -> queue("tenant-" + i).sendAsync("a"))
                 .toList()
                 .forEach(CompletableFuture::join);
-    }
-
-    @AfterAll
-    static void stop() {
-        http.close();
-        node.close();
     }
 
     private static RaftQueue<String> queue(String name) {

@@ -31,6 +31,7 @@ class SecondProtocolTest {
     @AutoClose
     private final SingleNodeFixture fixture = new SingleNodeFixture();
 
+    @AutoClose
     private UndertowServer server;
     private String sender;
     private String browser;
@@ -54,11 +55,6 @@ class SecondProtocolTest {
                 Set.of(),
                 new AccessControl(new CurrentAccess(access), null, false),
                 List.of(new RestApi(fixture.node), xml));
-    }
-
-    @AfterEach
-    void stop() {
-        server.close();
     }
 
     private String post(String path, int bytes, String... headers) throws IOException {

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.http.sqs;
 
+import org.junit.jupiter.api.AutoClose;
 import static io.raftqueue.internal.http.sqs.SqsCluster.assertFails;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -52,6 +53,8 @@ class SqsAccessTest {
     private static final Map<String, String> TOKENS = new HashMap<>();
 
     private static Path file;
+
+    @AutoClose
     private static SqsCluster cluster;
     private static String address;
     private static SqsClient admin;
@@ -72,11 +75,6 @@ class SqsAccessTest {
         cluster = new SqsCluster(3, file);
         address = cluster.address(cluster.follower());
         admin = client("admin");
-    }
-
-    @AfterAll
-    static void stop() {
-        cluster.close();
     }
 
     private static SqsClient client(String name) {

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.http.sqs;
 
+import org.junit.jupiter.api.AutoClose;
 import static io.raftqueue.internal.http.sqs.SqsCluster.assertFails;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -24,6 +25,7 @@ class SqsMoveTaskTest {
     private static final String INVALID = "InvalidParameterValue";
     private static final String NOT_FOUND = "ResourceNotFoundException";
 
+    @AutoClose
     private final SqsCluster cluster = new SqsCluster(1, null);
     private final SqsClient sqs = cluster.client(1);
 
@@ -36,11 +38,6 @@ class SqsMoveTaskTest {
             queue(name).leaseAsync(WAIT).join().reject("failed");
         }
         await().atMost(WAIT).until(() -> queue("dead").size() == 2);
-    }
-
-    @AfterEach
-    void stop() {
-        cluster.close();
     }
 
     private RaftQueue<String> queue(String name) {

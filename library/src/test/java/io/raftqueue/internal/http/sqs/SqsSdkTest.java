@@ -1,5 +1,6 @@
 package io.raftqueue.internal.http.sqs;
 
+import org.junit.jupiter.api.AutoClose;
 import static io.raftqueue.internal.http.sqs.SqsCluster.assertFails;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -41,6 +42,7 @@ import software.amazon.awssdk.services.sqs.model.SendMessageResponse;
 class SqsSdkTest {
     private static final String INVALID = "InvalidParameterValue";
 
+    @AutoClose
     private static SqsCluster cluster;
     private static SqsClient sqs;
     private static RaftNode node;
@@ -53,11 +55,6 @@ class SqsSdkTest {
         int follower = cluster.follower();
         sqs = cluster.client(follower);
         node = cluster.nodes.node(follower);
-    }
-
-    @AfterAll
-    static void stop() {
-        cluster.close();
     }
 
     private static String create(String queue, Map<String, String> attributes) {

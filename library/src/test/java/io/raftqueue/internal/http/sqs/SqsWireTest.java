@@ -1,5 +1,6 @@
 package io.raftqueue.internal.http.sqs;
 
+import org.junit.jupiter.api.AutoClose;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -35,6 +36,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class SqsWireTest {
     private static final String FORM = "Content-Type: application/x-www-form-urlencoded; charset=utf-8";
 
+    @AutoClose
     private static SqsCluster cluster;
 
     private final String name = "q-" + UUID.randomUUID();
@@ -43,11 +45,6 @@ class SqsWireTest {
     @BeforeAll
     static void start() {
         cluster = new SqsCluster(1, null);
-    }
-
-    @AfterAll
-    static void stop() {
-        cluster.close();
     }
 
     @BeforeEach

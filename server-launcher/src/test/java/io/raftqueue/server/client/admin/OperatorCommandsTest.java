@@ -1,5 +1,6 @@
 package io.raftqueue.server.client.admin;
 
+import io.raftqueue.http.ServedNodeFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.RaftNode;
@@ -30,29 +31,17 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** {@code queue backup} and {@code queue members} against one node. */
 @Timeout(120)
-class OperatorCommandsTest {
-    private static RaftNode node;
-    private static HttpAdapter http;
-
+class OperatorCommandsTest extends ServedNodeFixture {
     @TempDir
     private Path directory;
 
     @BeforeAll
-    static void start() throws InterruptedException {
-        node = RaftNode.temporary();
-        http = HttpAdapter.builder(node).address("localhost:0").start();
-        node.awaitReady(Duration.ofSeconds(30));
+    static void send() {
         node.queue("orders", PayloadCodec.string()).sendAll(List.of("a", "b", "c"));
     }
 
-    @AfterAll
-    static void close() {
-        http.close();
-        node.close();
-    }
-
     private static CommandRun queue(String... arguments) {
-        return CommandRun.queue(Map.of("RAFTQUEUE_SERVER", http.address(), "HOME", "/nonexistent"), arguments);
+        return CommandRun.against(http.address(), arguments);
     }
 
     private List<String> files() throws IOException {

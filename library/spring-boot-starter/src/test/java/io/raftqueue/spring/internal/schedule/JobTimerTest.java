@@ -1,5 +1,6 @@
 package io.raftqueue.spring.internal.schedule;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -31,6 +32,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class JobTimerTest {
     private static final Instant NOON = Instant.parse("2030-01-10T12:00:00Z");
     private static final String OWNER = "Billing.bill of shop";
+
+    @AutoClose
     private static final RaftNode NODE = RaftNode.temporary();
 
     @RegisterExtension
@@ -40,11 +43,6 @@ class JobTimerTest {
     private final RaftQueue<Instant> runs = NODE.queue(job, JobTimer.TICKS);
     private final RaftQueue<String> timers = NODE.queue(job + JobTimer.QUEUE_SUFFIX, PayloadCodec.string());
     private Instant now = NOON;
-
-    @AfterAll
-    static void closeNode() {
-        NODE.close();
-    }
 
     private JobTimer start(String cron) {
         var instance = new JobTimer(NODE, job, new Schedule(cron, "UTC"), () -> now, OWNER);

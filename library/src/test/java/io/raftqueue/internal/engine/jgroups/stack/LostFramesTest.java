@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.jgroups.stack;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -33,6 +34,7 @@ class LostFramesTest {
     @TempDir
     Path directory;
 
+    @AutoClose
     private ClusterFixture cluster;
 
     /** Loses the first transmission of each such frame, as a network may. */
@@ -62,11 +64,6 @@ class LostFramesTest {
         cluster.nodes().forEach(node -> ClusterFixture.awaitVoters(node, 3));
         cluster.queue(1).send("first", SendOptions.none().priority(5)); // needs the format level of each member
         assertThat(cluster.queue(2).take()).isEqualTo("first");
-    }
-
-    @AfterEach
-    void close() {
-        cluster.close();
     }
 
     private void start(boolean lossy, int... nodes) throws Exception {

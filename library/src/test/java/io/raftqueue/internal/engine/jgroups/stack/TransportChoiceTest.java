@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.jgroups.stack;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -41,16 +42,12 @@ class TransportChoiceTest {
     @TempDir
     Path directory;
 
+    @AutoClose
     private ClusterFixture cluster;
 
     @BeforeEach
     void choosePorts() {
         cluster = new ClusterFixture(directory, 3).with((node, builder) -> builder.timeout(Stacks.TIMEOUT));
-    }
-
-    @AfterEach
-    void close() {
-        cluster.close();
     }
 
     private static Transport other(Transport transport) {

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.log.disk;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -21,6 +22,7 @@ class FilesInUseTest {
     @TempDir
     Path directory;
 
+    @AutoClose
     private NioDirectory disk;
     private Path segment;
 
@@ -29,11 +31,6 @@ class FilesInUseTest {
         disk = NioDirectory.open(directory);
         disk.create("segment").close();
         segment = directory.resolve("segment");
-    }
-
-    @AfterEach
-    void close() {
-        disk.close();
     }
 
     private void changeInode() throws IOException {

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.replica.runtime;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -36,6 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Whatever epoch and serial a {@code setAsync} batch has, its messages are stored and the node keeps running. */
 @Timeout(60)
 class HandleBatchesTest {
+    @AutoClose
     private RaftNode node;
     private RaftQueue<String> queue;
     private RaftHandle handle;
@@ -71,11 +73,6 @@ class HandleBatchesTest {
             }
         });
         newest = CommandCodec.decode(batches.get(batches.size() - 1));
-    }
-
-    @AfterEach
-    void close() {
-        node.close();
     }
 
     private static Command send(String text) {

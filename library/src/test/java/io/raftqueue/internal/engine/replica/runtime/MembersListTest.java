@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.replica.runtime;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -30,16 +31,12 @@ class MembersListTest {
     @TempDir
     Path directory;
 
+    @AutoClose
     private ClusterFixture production;
 
     @BeforeEach
     void start() {
         production = ClusterFixture.started(directory.resolve("production"), 3);
-    }
-
-    @AfterEach
-    void stop() {
-        production.close();
     }
 
     private static void copy(Path from, Path to) throws IOException {
