@@ -1,5 +1,6 @@
 package io.raftqueue;
 
+import io.raftqueue.simulation.TestFiles;
 import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -46,12 +47,6 @@ class DeletedFilesTest {
         queue.send("before");
     }
 
-    private List<Path> files(String suffix) throws IOException {
-        try (Stream<Path> all = Files.list(directory)) {
-            return all.filter(file -> file.toString().endsWith(suffix)).sorted().toList();
-        }
-    }
-
     private void assertNodeFails() throws Exception {
         assertThat(failure.get(60, TimeUnit.SECONDS)).hasMessageContaining("another program has deleted or replaced");
         assertThat(queue.node().status().ready()).isFalse();
@@ -61,7 +56,7 @@ class DeletedFilesTest {
     @Test
     @Tag("gate")
     void emptiedDirectoryFailsTheNode() throws Exception {
-        for (Path file : files("")) {
+        for (Path file : TestFiles.list(directory, "")) {
             if (!file.toString().endsWith(".tmp")) { // the node may be about to rename it
                 Files.deleteIfExists(file);
             }
@@ -72,7 +67,7 @@ class DeletedFilesTest {
 
     @Test
     void segmentThatIsReplacedByItsCopyFailsTheNode() throws Exception {
-        Path segment = files(".seg").get(0);
+        Path segment = TestFiles.list(directory, ".seg").get(0);
         Files.move(Files.copy(segment, directory.resolve("copy")), segment, StandardCopyOption.ATOMIC_MOVE);
 
         assertNodeFails();

@@ -1,5 +1,6 @@
 package io.raftqueue;
 
+import io.raftqueue.simulation.TestFiles;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -20,12 +21,10 @@ class LoggingRulesTest {
         Pattern pattern = Pattern.compile(regex);
         List<String> found = new ArrayList<>();
         for (String root : List.of("src/main/java", "spring-boot-starter/src/main/java")) {
-            try (Stream<Path> files = Files.walk(Path.of(root))) {
-                for (Path file : files.filter(Files::isRegularFile).toList()) {
-                    pattern.matcher(Files.readString(file))
-                            .results()
-                            .forEach(match -> found.add(file.getFileName() + " " + match.group(1)));
-                }
+            for (Path file : TestFiles.below(Path.of(root), "")) {
+                pattern.matcher(Files.readString(file))
+                        .results()
+                        .forEach(match -> found.add(file.getFileName() + " " + match.group(1)));
             }
         }
         return found;

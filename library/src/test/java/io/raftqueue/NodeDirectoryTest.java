@@ -1,5 +1,6 @@
 package io.raftqueue;
 
+import io.raftqueue.simulation.TestFiles;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -93,14 +94,12 @@ class NodeDirectoryTest {
 
     /** Corrupts this text in the log. */
     private void corrupt(String text) throws IOException {
-        try (Stream<Path> files = Files.list(directory)) {
-            for (Path file : files.filter(f -> f.toString().endsWith(".seg")).toList()) {
-                int at = new String(Files.readAllBytes(file), StandardCharsets.ISO_8859_1).indexOf(text);
-                if (at >= 0) {
-                    try (var log = new RandomAccessFile(file.toFile(), "rw")) {
-                        log.seek(at);
-                        log.write('X');
-                    }
+        for (Path file : TestFiles.list(directory, ".seg")) {
+            int at = new String(Files.readAllBytes(file), StandardCharsets.ISO_8859_1).indexOf(text);
+            if (at >= 0) {
+                try (var log = new RandomAccessFile(file.toFile(), "rw")) {
+                    log.seek(at);
+                    log.write('X');
                 }
             }
         }

@@ -1,5 +1,6 @@
 package io.raftqueue.fuzz;
 
+import io.raftqueue.simulation.TestFiles;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.simulation.ChildJvm;
@@ -140,14 +141,12 @@ class FuzzCampaignTest {
 
     private static List<Path> keepFindings(String name, Path directory) throws IOException {
         List<Path> kept = new ArrayList<>();
-        try (Stream<Path> files = Files.list(directory)) {
-            for (Path file : files.toList()) {
-                if (file.getFileName().toString().matches("(crash|timeout|oom)-.*")) {
-                    Path target = FINDINGS.resolve(name).resolve(file.getFileName());
-                    Files.createDirectories(target.getParent());
-                    Files.copy(file, target, StandardCopyOption.REPLACE_EXISTING);
-                    kept.add(target);
-                }
+        for (Path file : TestFiles.list(directory)) {
+            if (file.getFileName().toString().matches("(crash|timeout|oom)-.*")) {
+                Path target = FINDINGS.resolve(name).resolve(file.getFileName());
+                Files.createDirectories(target.getParent());
+                Files.copy(file, target, StandardCopyOption.REPLACE_EXISTING);
+                kept.add(target);
             }
         }
         return kept;

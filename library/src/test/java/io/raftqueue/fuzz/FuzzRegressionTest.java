@@ -1,5 +1,6 @@
 package io.raftqueue.fuzz;
 
+import io.raftqueue.simulation.TestFiles;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.fail;
 
@@ -70,10 +71,8 @@ class FuzzRegressionTest {
             return List.of();
         }
         List<byte[]> found = new ArrayList<>();
-        try (Stream<Path> files = Files.list(Path.of(directory.toURI()))) {
-            for (Path file : files.sorted().toList()) {
-                found.add(Files.readAllBytes(file));
-            }
+        for (Path file : TestFiles.list(Path.of(directory.toURI()))) {
+            found.add(Files.readAllBytes(file));
         }
         return found;
     }

@@ -1,5 +1,6 @@
 package io.raftqueue.http;
 
+import io.raftqueue.simulation.Proxies;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
@@ -67,15 +68,11 @@ class AbandonedRequestsTest {
         Class<?> type = node.getClass();
         return (RaftNode) Proxy.newProxyInstance(
                 type.getClassLoader(), type.getInterfaces(), (proxy, method, arguments) -> {
-                    try {
-                        Object result = method.invoke(node, arguments);
+                                            Object result = Proxies.forward(node, method, arguments);
                         if (result instanceof RaftQueue<?> handle) {
                             handles.add(handle);
                         }
                         return result;
-                    } catch (InvocationTargetException e) {
-                        throw e.getCause();
-                    }
                 });
     }
 

@@ -1,5 +1,6 @@
 package io.raftqueue.http;
 
+import io.raftqueue.simulation.Proxies;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -336,8 +337,7 @@ class AccessTest {
     void revokedTokenGetsNoBackup() throws Exception {
         String ops = token("ops", "admin");
         var snapshot = new CountDownLatch(1);
-        var slow = (RaftNode) Proxy.newProxyInstance(
-                RaftNode.class.getClassLoader(), new Class<?>[] {RaftNode.class}, (proxy, method, arguments) -> {
+        var slow = Proxies.of(RaftNode.class, (proxy, method, arguments) -> {
                     if (method.getName().equals("backup")) {
                         snapshot.await();
                     }

@@ -1,5 +1,6 @@
 package io.raftqueue.http;
 
+import io.raftqueue.simulation.Threads;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -85,8 +86,7 @@ class LoneSendsTest {
 
     private Stream<Thread> clientThreads() {
         String prefix = "raftqueue-" + queue.node().id() + "-";
-        return Thread.getAllStackTraces().keySet().stream()
-                .filter(thread -> thread.getName().startsWith(prefix));
+        return Threads.named(prefix).stream();
     }
 
     private static boolean standsBy(Thread thread) {

@@ -1,5 +1,6 @@
 package io.raftqueue.http;
 
+import io.raftqueue.simulation.Proxies;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -41,20 +42,15 @@ class ReleaseRetryTest {
     }
 
     private <V> V failing(Class<V> type, V real) {
-        return type.cast(Proxy.newProxyInstance(
-                type.getClassLoader(), new Class<?>[] {type}, (proxy, method, arguments) -> {
+        return Proxies.of(type, (proxy, method, arguments) -> {
                     if (method.getName().equals("settleAsync")
                             && Arrays.asList(arguments).contains(Settlement.release())
                             && !failures.isEmpty()) {
                         return CompletableFuture.failedFuture(failures.remove());
                     }
-                    try {
-                        Object result = method.invoke(real, arguments);
+                                            Object result = Proxies.forward(real, method, arguments);
                         return result instanceof RaftQueue<?> queue ? failing(RaftQueue.class, queue) : result;
-                    } catch (InvocationTargetException e) {
-                        throw e.getCause();
-                    }
-                }));
+                });
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.raftqueue.http;
 
+import io.raftqueue.simulation.Proxies;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -41,18 +42,13 @@ class UndeliveredResponsesTest {
     }
 
     private <V> V intercepted(Class<V> type, V real) {
-        return type.cast(Proxy.newProxyInstance(
-                type.getClassLoader(), new Class<?>[] {type}, (proxy, method, arguments) -> {
-                    try {
-                        Object result = method.invoke(real, arguments);
+        return Proxies.of(type, (proxy, method, arguments) -> {
+                                            Object result = Proxies.forward(real, method, arguments);
                         if (method.getName().equals("pollAsync")) {
                             return onTake.apply((CompletableFuture<?>) result);
                         }
                         return result instanceof RaftQueue<?> handle ? intercepted(RaftQueue.class, handle) : result;
-                    } catch (InvocationTargetException e) {
-                        throw e.getCause();
-                    }
-                }));
+                });
     }
 
     private RawHttp receive(String parameters) throws IOException {

@@ -1,5 +1,6 @@
 package io.raftqueue.http;
 
+import io.raftqueue.simulation.Proxies;
 import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -58,21 +59,16 @@ class WrappedNodeTest {
     }
 
     private <T> T wrap(Class<T> type, Object target, Wrapper kind) {
-        return type.cast(Proxy.newProxyInstance(
-                type.getClassLoader(), new Class<?>[] {type}, (proxy, method, arguments) -> {
+        return Proxies.of(type, (proxy, method, arguments) -> {
                     calls.add(method.getName());
                     if (kind == Wrapper.HIDES_UNWRAP && method.getName().equals("unwrap")) {
                         return InvocationHandler.invokeDefault(proxy, method, arguments);
                     }
-                    try {
-                        Object result = method.invoke(target, arguments);
+                                            Object result = Proxies.forward(target, method, arguments);
                         return kind == Wrapper.DECORATES_HANDLES && result instanceof RaftQueue
                                 ? wrap(RaftQueue.class, result, kind)
                                 : result;
-                    } catch (InvocationTargetException e) {
-                        throw e.getCause();
-                    }
-                }));
+                });
     }
 
     private void serve(Wrapper kind) {

@@ -1,5 +1,6 @@
 package io.raftqueue.mutants;
 
+import java.util.stream.Stream;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.simulation.FreePorts;
@@ -66,6 +67,28 @@ public final class MutatedLibrary extends URLClassLoader {
             library.compile(texts, classPath);
         }
         return library;
+    }
+
+    /** Asserts that the test fails with these changes in one of so many runs, and prints how. */
+    static void assertDetected(Enum<?> mutant, List<Change> changes, String test, int runs) throws IOException, ClassNotFoundException {
+        try (MutatedLibrary library = with(changes)) {
+            List<Failure> failures = List.of();
+            for (int run = 0; run < runs && failures.isEmpty(); run++) {
+                failures = library.failures(test);
+            }
+            assertThat(failures).as("failures of %s", test).isNotEmpty();
+            Failure first = failures.get(0);
+            System.out.println(mutant + ", in " + first.getTestIdentifier().getDisplayName() + ": " + first.getException());
+        }
+    }
+
+    /** The control: without a mutation, the same tests pass. */
+    static void assertPassUnchanged(Stream<String> tests) throws IOException, ClassNotFoundException {
+        try (MutatedLibrary library = with(List.of())) {
+            for (String test : tests.distinct().toList()) {
+                assertThat(library.failures(test)).as(test).isEmpty();
+            }
+        }
     }
 
     /** Returns the new text of each changed file. */

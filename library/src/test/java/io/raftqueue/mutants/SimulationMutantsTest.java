@@ -165,22 +165,11 @@ class SimulationMutantsTest {
     @ParameterizedTest
     @EnumSource
     void isDetected(Mutant mutant) throws IOException, ClassNotFoundException {
-        try (MutatedLibrary library = MutatedLibrary.with(List.of(mutant.change))) {
-            List<Failure> failures = library.failures(mutant.test);
-            assertThat(failures).as("failures of %s", mutant.test).isNotEmpty();
-            System.out.println(mutant + ": " + failures.get(0).getException());
-        }
+        MutatedLibrary.assertDetected(mutant, List.of(mutant.change), mutant.test, 1);
     }
 
     @Test
     void allTestsPassWithoutMutation() throws IOException, ClassNotFoundException {
-        try (MutatedLibrary library = MutatedLibrary.with(List.of())) {
-            for (String test : Stream.of(Mutant.values())
-                    .map(mutant -> mutant.test)
-                    .distinct()
-                    .toList()) {
-                assertThat(library.failures(test)).as(test).isEmpty();
-            }
-        }
+        MutatedLibrary.assertPassUnchanged(Stream.of(Mutant.values()).map(mutant -> mutant.test));
     }
 }

@@ -252,26 +252,11 @@ class SourceMutantsTest {
     @EnumSource
     void isDetected(Mutant mutant) throws IOException, ClassNotFoundException {
         Awaitility.setDefaultTimeout(Duration.ofSeconds(2)); // a timeout is the expected failure here
-        try (MutatedLibrary library = MutatedLibrary.with(mutant.changes)) {
-            List<Failure> failures = List.of();
-            for (int run = 0; run < RUNS && failures.isEmpty(); run++) {
-                failures = library.failures(mutant.test);
-            }
-            assertThat(failures).as("failures of %s", mutant.test).isNotEmpty();
-            System.out.println(mutant + ": " + failures.get(0).getException());
-        }
+        MutatedLibrary.assertDetected(mutant, mutant.changes, mutant.test, RUNS);
     }
 
-    /** The control: without a mutation, the same tests pass. */
     @Test
     void allTestsPassWithoutMutation() throws IOException, ClassNotFoundException {
-        try (MutatedLibrary library = MutatedLibrary.with(List.of())) {
-            for (String test : Stream.of(Mutant.values())
-                    .map(mutant -> mutant.test)
-                    .distinct()
-                    .toList()) {
-                assertThat(library.failures(test)).as(test).isEmpty();
-            }
-        }
+        MutatedLibrary.assertPassUnchanged(Stream.of(Mutant.values()).map(mutant -> mutant.test));
     }
 }

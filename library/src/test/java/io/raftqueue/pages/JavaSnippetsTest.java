@@ -1,5 +1,6 @@
 package io.raftqueue.pages;
 
+import io.raftqueue.simulation.TestFiles;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
@@ -70,11 +71,8 @@ class JavaSnippetsTest {
     private static String programs() throws IOException {
         var all = new StringBuilder();
         for (String sources : List.of("examples/spring-boot/src/main", "library/spring-boot-starter/src")) {
-            try (Stream<Path> files = Files.walk(Page.ROOT.resolve(sources))) {
-                for (Path file :
-                        files.filter(each -> each.toString().endsWith(".java")).toList()) {
-                    all.append(inOneLine(Files.readString(file)));
-                }
+            for (Path file : TestFiles.below(Page.ROOT.resolve(sources), ".java")) {
+                all.append(inOneLine(Files.readString(file)));
             }
         }
         return all.toString();
@@ -87,14 +85,10 @@ class JavaSnippetsTest {
     private static List<Page.Block> javadoc() throws IOException {
         List<Page.Block> examples = new ArrayList<>();
         for (String packageDirectory : List.of("", "http", "codec", "testing")) {
-            try (Stream<Path> sources = Files.list(Path.of("src/main/java/io/raftqueue")
+            for (Path source : TestFiles.list(Path.of("src/main/java/io/raftqueue")
                     .resolve(packageDirectory)
-                    .toAbsolutePath())) {
-                for (Path source : sources.filter(each -> each.toString().endsWith(".java"))
-                        .sorted()
-                        .toList()) {
-                    examples.addAll(Page.examplesOf(source));
-                }
+                    .toAbsolutePath(), ".java")) {
+                examples.addAll(Page.examplesOf(source));
             }
         }
         return examples;

@@ -1,5 +1,6 @@
 package io.raftqueue.pages;
 
+import io.raftqueue.simulation.TestFiles;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -47,12 +48,9 @@ class NamesTest {
                 "server-launcher",
                 "server-launcher/system-tests",
                 "server-launcher/benchmarks")) {
-            try (Stream<Path> files = Files.walk(Page.ROOT.resolve(module).resolve("src"))) {
-                for (Path file :
-                        files.filter(each -> each.toString().endsWith(".java")).toList()) {
-                    SOURCES.merge(
-                            file.getFileName().toString().replace(".java", ""), Files.readString(file), String::concat);
-                }
+            for (Path file : TestFiles.below(Page.ROOT.resolve(module).resolve("src"), ".java")) {
+                SOURCES.merge(
+                        file.getFileName().toString().replace(".java", ""), Files.readString(file), String::concat);
             }
         }
     }

@@ -1,5 +1,6 @@
 package io.raftqueue.pages;
 
+import io.raftqueue.simulation.TestFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -56,12 +57,8 @@ public record Page(Path file, List<String> lines) {
                 "library/spring-boot-starter",
                 "server-launcher",
                 "server-launcher/docs")) {
-            try (Stream<Path> files = Files.list(ROOT.resolve(folder))) {
-                for (Path file : files.filter(each -> each.toString().endsWith(".md"))
-                        .sorted()
-                        .toList()) {
-                    pages.add(of(ROOT.relativize(file).toString()));
-                }
+            for (Path file : TestFiles.list(ROOT.resolve(folder), ".md")) {
+                pages.add(of(ROOT.relativize(file).toString()));
             }
         }
         return pages;

@@ -1,5 +1,6 @@
 package io.raftqueue.pages;
 
+import io.raftqueue.simulation.TestFiles;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -16,11 +17,8 @@ class QuotedMessagesTest {
     /** Returns the text of the library's main sources and resources, with adjacent string literals joined. */
     private static String sources(String suffix) throws IOException {
         var text = new StringBuilder();
-        try (Stream<Path> files = Files.walk(Page.ROOT.resolve("library/src/main"))) {
-            for (Path file :
-                    files.filter(each -> each.toString().endsWith(suffix)).toList()) {
-                text.append(Files.readString(file).replaceAll("\"\\s*\\+\\s*\"", ""));
-            }
+        for (Path file : TestFiles.below(Page.ROOT.resolve("library/src/main"), suffix)) {
+            text.append(Files.readString(file).replaceAll("\"\\s*\\+\\s*\"", ""));
         }
         return text.toString();
     }

@@ -1,5 +1,6 @@
 package io.raftqueue.server;
 
+import io.raftqueue.simulation.Proxies;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -79,10 +80,7 @@ class RoleLinesTest {
 
     /** Returns started role lines for a node whose status is {@link #currentStatus}. */
     private RoleLogger lines() {
-        RaftNode node = (RaftNode) Proxy.newProxyInstance(
-                RaftNode.class.getClassLoader(),
-                new Class<?>[] {RaftNode.class},
-                (proxy, method, arguments) -> switch (method.getName()) {
+        RaftNode node = Proxies.of(RaftNode.class, (proxy, method, arguments) -> switch (method.getName()) {
                     case "status" -> Objects.requireNonNullElse(transientStatuses.poll(), currentStatus);
                     case "id" -> currentStatus.id();
                     default -> null;

@@ -1,5 +1,6 @@
 package io.raftqueue.spring;
 
+import io.raftqueue.simulation.Proxies;
 import static io.raftqueue.spring.Applications.TEMPORARY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -250,16 +251,10 @@ class ModesTest {
     void settingsReachAQueueThatWasWrittenBeforeChangeSettings() {
         RaftNode real = applications.closeLater(RaftNode.temporary());
         RaftQueue<String> orders = real.queue("orders", PayloadCodec.string());
-        Object old = Proxy.newProxyInstance(
-                getClass().getClassLoader(),
-                new Class<?>[] {RaftQueue.class},
-                (proxy, method, arguments) -> method.getName().equals("changeSettings")
+        Object old = Proxies.of(RaftQueue.class, (proxy, method, arguments) -> method.getName().equals("changeSettings")
                         ? InvocationHandler.invokeDefault(proxy, method, arguments)
                         : method.invoke(orders, arguments));
-        QueueProvider provider = (QueueProvider) Proxy.newProxyInstance(
-                getClass().getClassLoader(),
-                new Class<?>[] {QueueProvider.class},
-                (proxy, method, arguments) -> method.getName().equals("queue") ? old : method.invoke(real, arguments));
+        QueueProvider provider = Proxies.of(QueueProvider.class, (proxy, method, arguments) -> method.getName().equals("queue") ? old : method.invoke(real, arguments));
         new QueueConfigurer(provider, Map.of("orders", Map.of("lease", "5m"))).ensureApplied("orders");
         assertThat(orders.settings()).containsEntry("lease", "5m");
     }
@@ -346,10 +341,7 @@ class ModesTest {
         RaftQueue<String> mails = node.queue("mails", PayloadCodec.string());
         mails.changeSettings(Map.of("tenantMaxMessages", "1"));
         mails.send("mail", SendOptions.none().tenant("acme"));
-        var wrapper = (QueueProvider) Proxy.newProxyInstance(
-                getClass().getClassLoader(),
-                new Class<?>[] {type},
-                (proxy, method, arguments) -> method.invoke(node, arguments));
+        var wrapper = (QueueProvider) Proxies.of(type, (proxy, method, arguments) -> method.invoke(node, arguments));
         var health = new QueueHealth(wrapper, new QueueConfigurer(wrapper, Map.of()));
 
         await().atMost(Duration.ofSeconds(20))
@@ -385,10 +377,7 @@ class ModesTest {
     void aFailedNodeBreaksLivenessAndTheApplicationsOwnRefusalIsKept() throws Exception {
         RaftNode real = applications.closeLater(RaftNode.temporary());
         var status = new AtomicReference<>(status(List.of(), false));
-        RaftNode node = (RaftNode) Proxy.newProxyInstance(
-                getClass().getClassLoader(),
-                new Class<?>[] {RaftNode.class},
-                (proxy, method, arguments) ->
+        RaftNode node = Proxies.of(RaftNode.class, (proxy, method, arguments) ->
                         method.getName().equals("status") ? status.get() : method.invoke(real, arguments));
         var application =
                 applications.start(List.of(StarterOnly.class), beans -> beans.registerBean(RaftNode.class, () -> node));

@@ -1,5 +1,6 @@
 package io.raftqueue.spring;
 
+import io.raftqueue.simulation.Proxies;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -156,10 +157,7 @@ class ScalingTest {
                 .join("127.0.0.10:" + port)
                 .directory(directory.resolve("new"))
                 .start();
-        var wrapper = (RaftNode) Proxy.newProxyInstance(
-                getClass().getClassLoader(),
-                new Class<?>[] {RaftNode.class},
-                (proxy, method, arguments) ->
+        var wrapper = Proxies.of(RaftNode.class, (proxy, method, arguments) ->
                         method.getName().equals("status") ? ready : method.invoke(outside, arguments));
 
         var application = applications.start(
@@ -184,8 +182,7 @@ class ScalingTest {
                 .start());
         node.awaitReady(TIMEOUT);
         var announced = new AtomicBoolean();
-        var observed = (RaftNode) Proxy.newProxyInstance(
-                getClass().getClassLoader(), new Class<?>[] {InternalNode.class}, (proxy, method, arguments) -> {
+        var observed = Proxies.of(InternalNode.class, (proxy, method, arguments) -> {
                     announced.compareAndSet(false, method.getName().equals("announceClosing"));
                     return method.invoke(node, arguments);
                 });

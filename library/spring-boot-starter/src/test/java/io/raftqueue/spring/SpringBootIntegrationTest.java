@@ -1,5 +1,6 @@
 package io.raftqueue.spring;
 
+import io.raftqueue.simulation.Proxies;
 import static io.raftqueue.spring.Applications.TEMPORARY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -138,8 +139,7 @@ class SpringBootIntegrationTest {
         assertThat(application.getBean(QueueListeners.class)).isSameAs(listeners);
         assertThat(application.getBeansOfType(String.class)).hasSize(3);
 
-        var template = (QueueTemplate) Proxy.newProxyInstance(
-                getClass().getClassLoader(), new Class<?>[] {QueueTemplate.class}, (proxy, method, arguments) -> null);
+        var template = Proxies.of(QueueTemplate.class, (proxy, method, arguments) -> null);
         var other = applications.start(
                 List.of(StarterOnly.class),
                 beans -> beans.getBeanFactory().registerSingleton("own", template),

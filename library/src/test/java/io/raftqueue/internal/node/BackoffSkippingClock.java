@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import io.raftqueue.simulation.Threads;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -53,7 +54,7 @@ final class BackoffSkippingClock extends ForwardingClock {
 
     /** Closes a client or a worker, and lets the time pass for which it waits for its calls. */
     void close(AutoCloseable resource) {
-        Future<?> closed = SingleNodeFixture.runOnNewThread(() -> {
+        Future<?> closed = Threads.runOnNewThread(() -> {
             resource.close();
             return null;
         });

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import io.raftqueue.simulation.Threads;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -67,7 +68,7 @@ class CallersOnCloseTest extends SingleNodeTestBase {
     void closingAHandleLetsATakingThreadHaveTheMessageThatIsBeingRemoved() throws Exception {
         queue.send("just in time");
         replica.hold();
-        FutureTask<String> taker = SingleNodeFixture.runOnNewThread(queue::take);
+        FutureTask<String> taker = Threads.runOnNewThread(queue::take);
         await().until(() -> replica.heldCommands() == 1);
         queue.close();
         replica.release();
@@ -82,7 +83,7 @@ class CallersOnCloseTest extends SingleNodeTestBase {
         await().until(() -> replica.heldCommands() == 1);
         List<String> drained = new ArrayList<>();
         FutureTask<?> drain =
-                SingleNodeFixture.runOnNewThread(() -> queue.asBlockingQueue().drainTo(drained, 2));
+                Threads.runOnNewThread(() -> queue.asBlockingQueue().drainTo(drained, 2));
         await().until(() -> replica.heldCommands() == 2);
         queue.close();
         replica.release();
@@ -95,7 +96,7 @@ class CallersOnCloseTest extends SingleNodeTestBase {
     void waiterOfClosedHandleFailsAfterEmptyTake() throws Exception {
         queue.send("purged");
         replica.hold();
-        FutureTask<Long> purge = SingleNodeFixture.runOnNewThread(fixture.queue()::purge);
+        FutureTask<Long> purge = Threads.runOnNewThread(fixture.queue()::purge);
         await().until(() -> replica.heldCommands() == 1);
         CompletableFuture<String> closedWaiter = longPoll();
         await().until(() -> replica.heldCommands() == 2);
@@ -132,7 +133,7 @@ class CallersOnCloseTest extends SingleNodeTestBase {
 
     @Test
     void closingTheNodeFailsAllWaiters() {
-        FutureTask<String> taker = SingleNodeFixture.runOnNewThread(queue::take);
+        FutureTask<String> taker = Threads.runOnNewThread(queue::take);
         CompletableFuture<String> waiter = longPoll();
         await().during(Duration.ofMillis(100)).until(() -> !waiter.isDone());
         fixture.close();

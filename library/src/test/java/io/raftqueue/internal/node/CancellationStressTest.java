@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import io.raftqueue.simulation.Threads;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -64,7 +65,7 @@ class CancellationStressTest {
 
     private FutureTask<Void> pollAndCancelUntilStopped(long seed) {
         var random = new Random(seed);
-        return SingleNodeFixture.runOnNewThread(() -> {
+        return Threads.runOnNewThread(() -> {
             while (!stopped.get()) {
                 pollAndCancel(random).forEach(queue::send);
             }
@@ -98,7 +99,7 @@ class CancellationStressTest {
         List<FutureTask<Void>> others = new ArrayList<>();
         for (int i = 0; i < 2; i++) {
             var random = new Random(i);
-            others.add(SingleNodeFixture.runOnNewThread(() -> {
+            others.add(Threads.runOnNewThread(() -> {
                 while (!stopped.get()) {
                     pollAndCancel(random);
                 }

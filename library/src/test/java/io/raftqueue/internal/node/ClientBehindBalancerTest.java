@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import io.raftqueue.simulation.Threads;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -441,7 +442,7 @@ class ClientBehindBalancerTest {
                 1_000,
                 4_000,
                 clock)) {
-            var listed = SingleNodeFixture.runOnNewThread(impatient::queues);
+            var listed = Threads.runOnNewThread(impatient::queues);
             await().until(() -> requests.get() > 0);
             clock.advance(SHORT_TIMEOUT);
 

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import io.raftqueue.simulation.Threads;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -188,9 +189,9 @@ class ClientHistoryTest {
         clients.add(client);
         for (int i = 0; i < SENDERS_PER_CLIENT; i++) {
             var sender = new Sender(client, new Random(random.nextLong()), i == 0 ? IMPATIENT : PATIENT);
-            callers.add(SingleNodeFixture.runOnNewThread(sender::run));
+            callers.add(Threads.runOnNewThread(sender::run));
         }
-        callers.add(SingleNodeFixture.runOnNewThread(() -> take(client.queue(TAKES, PayloadCodec.string()))));
+        callers.add(Threads.runOnNewThread(() -> take(client.queue(TAKES, PayloadCodec.string()))));
         workers.add(client.queue(JOBS, PayloadCodec.string()).subscribe(4, this::handle));
         for (int i = 0; i < 12; i++) { // so many demands stay on a node between polls
             workers.add(client.queue("idle" + i, PayloadCodec.string()).subscribe(1, this::handle));

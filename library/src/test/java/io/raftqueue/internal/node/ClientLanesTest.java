@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import io.raftqueue.simulation.Threads;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -107,7 +108,7 @@ class ClientLanesTest {
     }
 
     private static <V> V onAnotherThread(Callable<V> call) throws Exception {
-        return SingleNodeFixture.runOnNewThread(call).get(20, TimeUnit.SECONDS);
+        return Threads.runOnNewThread(call).get(20, TimeUnit.SECONDS);
     }
 
     @Test
@@ -476,7 +477,7 @@ class ClientLanesTest {
         await().until(() -> fixture.queue().size() == 0);
 
         taken.cancel(false);
-        Future<?> closed = SingleNodeFixture.runOnNewThread(Executors.callable(client::close));
+        Future<?> closed = Threads.runOnNewThread(Executors.callable(client::close));
         clock.awaitPause();
         clock.advance(Duration.ofMillis(3_300));
         clock.awaitPause();

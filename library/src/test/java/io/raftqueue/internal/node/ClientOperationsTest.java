@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import io.raftqueue.simulation.Threads;
 import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -185,7 +186,7 @@ class ClientOperationsTest {
             assertThat(scene.queue.size()).isZero();
             shared.holdLongPolls();
             Future<Object> result =
-                    SingleNodeFixture.runOnNewThread(() -> operation.call().on(scene));
+                    Threads.runOnNewThread(() -> operation.call().on(scene));
             shared.awaitLongPolls(1);
             scene.fill(shared.replacement.node);
             Map<String, String> before = scene.contents(shared.replacement.node);

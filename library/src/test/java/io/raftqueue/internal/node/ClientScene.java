@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import io.raftqueue.simulation.Proxies;
 import io.raftqueue.DeadLetters;
 import io.raftqueue.MessageState;
 import io.raftqueue.RaftNode;
@@ -64,13 +65,9 @@ final class ClientScene {
 
     @SuppressWarnings("unchecked") // the proxy implements the interface of the handle
     <T> T recording(Class<? super T> type, T handle) {
-        return (T) Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, (proxy, method, arguments) -> {
+        return (T) Proxies.of(type, (proxy, method, arguments) -> {
             called.add(method);
-            try {
-                return method.invoke(handle, arguments);
-            } catch (InvocationTargetException e) {
-                throw e.getCause();
-            }
+                            return Proxies.forward(handle, method, arguments);
         });
     }
 

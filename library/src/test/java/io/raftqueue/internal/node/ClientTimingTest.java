@@ -1,6 +1,6 @@
 package io.raftqueue.internal.node;
 
-import static io.raftqueue.internal.node.SingleNodeFixture.runOnNewThread;
+import static io.raftqueue.simulation.Threads.runOnNewThread;
 import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import io.raftqueue.simulation.Threads;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -184,9 +185,7 @@ class ClientWaitingTest {
 
             await().until(() -> handled.size() == 30);
             await().until(
-                            () -> Thread.getAllStackTraces().keySet().stream()
-                                    .filter(thread -> thread.getName().startsWith(prefix))
-                                    .count(),
+                            () -> Threads.named(prefix).size(),
                             threads -> threads > 0 && threads <= 32);
         }
     }

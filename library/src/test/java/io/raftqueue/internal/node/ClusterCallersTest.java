@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import io.raftqueue.TestNodes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.NodeOptions;
@@ -32,20 +33,10 @@ class ClusterCallersTest {
     private final Queue<String> handled = new ConcurrentLinkedQueue<>();
 
     private static ReplicatedNode node(NodeReplicas cluster, int member) {
-        var options = new NodeOptions(
-                "node" + member,
+        var options = TestNodes.options("node" + member,
                 Path.of("unused"),
                 new NodeOptions.Begin.Restart(),
-                "localhost:1",
-                null,
-                "",
-                Duration.ofSeconds(10),
-                1 << 20,
-                16 << 20,
-                0,
-                true,
-                false,
-                List.of());
+                "localhost:1", Duration.ofSeconds(10), true);
         return MemberNode.start(options, Clock.SYSTEM, ignored -> cluster.replica(member), 16 << 20);
     }
 

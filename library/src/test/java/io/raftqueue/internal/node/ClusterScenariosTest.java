@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import io.raftqueue.simulation.Threads;
 import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -43,11 +44,7 @@ class ClusterScenariosTest {
     }
 
     private static FutureTask<String> taking(RaftQueue<String> queue) {
-        var task = new FutureTask<>(queue::take);
-        var thread = new Thread(task);
-        thread.setDaemon(true);
-        thread.start();
-        return task;
+        return Threads.runOnNewThread(queue::take);
     }
 
     @Test

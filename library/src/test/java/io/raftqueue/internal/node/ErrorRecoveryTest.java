@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import io.raftqueue.simulation.Proxies;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -54,16 +55,11 @@ class ErrorRecoveryTest {
     private final Set<String> handled = ConcurrentHashMap.newKeySet();
 
     private Clock failingClock() {
-        return (Clock) Proxy.newProxyInstance(
-                getClass().getClassLoader(), new Class<?>[] {Clock.class}, (proxy, method, arguments) -> {
+        return Proxies.of(Clock.class, (proxy, method, arguments) -> {
                     if (method.getName().equals("nanoTime") && untilError.decrementAndGet() == 0) {
                         throw new OutOfMemoryError("injected");
                     }
-                    try {
-                        return method.invoke(Clock.SYSTEM, arguments);
-                    } catch (InvocationTargetException e) {
-                        throw e.getCause();
-                    }
+                                            return Proxies.forward(Clock.SYSTEM, method, arguments);
                 });
     }
 

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import io.raftqueue.TestNodes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -78,21 +79,10 @@ class IdleNodeTest {
         for (int i = 0; i < count; i++) {
             String id = "node" + i;
             nodes.add(MemberNode.start(
-                    new NodeOptions(
-                            id,
+                    TestNodes.options(id,
                             directory.resolve(id),
                             list,
-                            addresses.get(i),
-                            null,
-                            "",
-                            TIMEOUT,
-                            1 << 20,
-                            16 << 20,
-                            0,
-                            false,
-                            false,
-                            List.of(),
-                            null),
+                            addresses.get(i), TIMEOUT, false),
                     new TransportChoice(TestTransport.SELECTED, null),
                     new Timing(clock, Timing.DEFAULT.electionTimeout()),
                     HeapBudget.ofThisProcess(),

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import io.raftqueue.simulation.Threads;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -62,7 +63,7 @@ class LargeMessagesOnAClientTest {
     @ValueSource(ints = {0, 5})
     void clientWith64MegabytesDrainsTwoHundred(int spacingMillis, @TempDir Path directory) throws Exception {
         Files.writeString(directory.resolve("address"), http.address());
-        var client = SingleNodeFixture.runOnNewThread(() -> ChildJvm.run(
+        var client = Threads.runOnNewThread(() -> ChildJvm.run(
                 Listeners.class, directory, List.of("-Xmx64m", "-XX:+UseSerialGC", "-XX:+ExitOnOutOfMemoryError")));
         var service = (ClientService) ((InternalNode) fixture.node).clientService();
         await().until(() -> service.hasWaitingClients("q" + (QUEUES - 1)));

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import io.raftqueue.simulation.Threads;
 import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -357,7 +358,7 @@ class MisbehavingUserCodeTest {
             handled.add(delivery.payload());
         });
         running.await();
-        FutureTask<Boolean> closing = SingleNodeFixture.runOnNewThread(() -> {
+        FutureTask<Boolean> closing = Threads.runOnNewThread(() -> {
             Thread.currentThread().interrupt();
             worker.close();
             return Thread.interrupted();
@@ -392,7 +393,7 @@ class MisbehavingUserCodeTest {
                 IntStream.range(0, 100).mapToObj(i -> "m" + i).toList());
         fixture.replica.leaderless(true);
         List<FutureTask<String>> callers = IntStream.range(0, 100)
-                .mapToObj(i -> SingleNodeFixture.runOnNewThread(() -> queue.poll(Duration.ofSeconds(3))))
+                .mapToObj(i -> Threads.runOnNewThread(() -> queue.poll(Duration.ofSeconds(3))))
                 .toList();
         fixture.replica.release();
         sent.join();
@@ -454,18 +455,10 @@ class MisbehavingUserCodeTest {
         fixture.replica.hold();
         List<CompletableFuture<Void>> waiting = IntStream.range(
                         0, 4 * Runtime.getRuntime().availableProcessors())
-                .mapToObj(i -> queue.sendAsync("m" + i).thenRun(() -> awaited(latch)))
+                .mapToObj(i -> queue.sendAsync("m" + i).thenRun(() -> Threads.waitFor(latch)))
                 .toList();
         fixture.replica.release();
         return waiting;
-    }
-
-    private static void awaited(CountDownLatch latch) {
-        try {
-            latch.await();
-        } catch (InterruptedException e) {
-            throw new IllegalStateException(e);
-        }
     }
 
     /** Every callback needs the timer, and there may be no memory for its thread later. */

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import io.raftqueue.simulation.Threads;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -72,11 +73,7 @@ class PutBackTest {
     }
 
     private String handle(String message) {
-        try {
-            handlersProceed.await();
-        } catch (InterruptedException e) {
-            throw new IllegalStateException(e);
-        }
+        Threads.waitFor(handlersProceed);
         return message;
     }
 
@@ -111,7 +108,7 @@ class PutBackTest {
     void aMessageFromBeforeAPurgeDoesNotComeOutAfterIt() throws Exception {
         queue.send("old");
         takeAndCancel();
-        FutureTask<Long> purge = SingleNodeFixture.runOnNewThread(queue::purge);
+        FutureTask<Long> purge = Threads.runOnNewThread(queue::purge);
         await().until(() -> replica.heldCommands() == 2);
         replica.release();
         purge.get(60, TimeUnit.SECONDS);
@@ -374,7 +371,7 @@ class PutBackTest {
     }
 
     private FutureTask<Void> closing() {
-        return SingleNodeFixture.runOnNewThread(() -> {
+        return Threads.runOnNewThread(() -> {
             fixture.close();
             return null;
         });

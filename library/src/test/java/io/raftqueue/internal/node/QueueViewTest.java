@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import io.raftqueue.simulation.Threads;
 import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -72,9 +73,7 @@ class QueueViewTest {
             view.put("b");
             return true;
         });
-        var thread = new Thread(putting);
-        thread.setDaemon(true);
-        thread.start();
+        Threads.startDaemon(putting);
         await().pollDelay(50, TimeUnit.MILLISECONDS).until(() -> !putting.isDone());
         assertThat(view.poll()).isEqualTo("a");
         assertThat(putting.get(60, TimeUnit.SECONDS)).isTrue();
@@ -110,7 +109,7 @@ class QueueViewTest {
         fixture.replica.hold();
         List<FutureTask<Boolean>> putting = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
-            putting.add(startTask(() -> {
+            putting.add(Threads.runOnNewThread(() -> {
                 view.put("a");
                 return true;
             }));
@@ -129,7 +128,7 @@ class QueueViewTest {
         view.add("x".repeat(60));
         List<FutureTask<Boolean>> putting = new ArrayList<>();
         for (int i = 0; i < 4; i++) {
-            putting.add(startTask(() -> {
+            putting.add(Threads.runOnNewThread(() -> {
                 view.put("y".repeat(60));
                 return true;
             }));
@@ -145,19 +144,11 @@ class QueueViewTest {
         assertThat(fixture.node.queueStats("orders").refused()).isZero();
     }
 
-    private static FutureTask<Boolean> startTask(Callable<Boolean> call) {
-        var task = new FutureTask<>(call);
-        var thread = new Thread(task);
-        thread.setDaemon(true);
-        thread.start();
-        return task;
-    }
-
     @Test
     void blockedPutFailsOnClose() {
         limit(1);
         view.add("a");
-        FutureTask<Boolean> putting = startTask(() -> {
+        FutureTask<Boolean> putting = Threads.runOnNewThread(() -> {
             view.put("b");
             return true;
         });

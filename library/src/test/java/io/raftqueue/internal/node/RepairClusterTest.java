@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import io.raftqueue.simulation.TestFiles;
 import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -74,18 +75,14 @@ class RepairClusterTest {
     }
 
     private Path flip(int node, String text) throws IOException {
-        try (Stream<Path> files = Files.list(cluster.directory(node))) {
-            for (Path file : files.filter(name -> name.toString().endsWith(".seg"))
-                    .sorted()
-                    .toList()) {
-                int at = new String(Files.readAllBytes(file), StandardCharsets.ISO_8859_1).indexOf(text);
-                if (at >= 0) {
-                    try (var bytes = new RandomAccessFile(file.toFile(), "rw")) {
-                        bytes.seek(at);
-                        bytes.write(text.charAt(0) ^ 1);
-                    }
-                    return file;
+        for (Path file : TestFiles.list(cluster.directory(node), ".seg")) {
+            int at = new String(Files.readAllBytes(file), StandardCharsets.ISO_8859_1).indexOf(text);
+            if (at >= 0) {
+                try (var bytes = new RandomAccessFile(file.toFile(), "rw")) {
+                    bytes.seek(at);
+                    bytes.write(text.charAt(0) ^ 1);
                 }
+                return file;
             }
         }
         throw new AssertionError("no file of node " + node + " holds " + text);

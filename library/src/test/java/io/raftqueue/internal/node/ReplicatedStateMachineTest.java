@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import io.raftqueue.simulation.Threads;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -243,8 +244,7 @@ class ReplicatedStateMachineTest {
         } finally {
             release.complete(null);
         }
-        await().until(() -> Thread.getAllStackTraces().keySet().stream()
-                .noneMatch(thread -> thread.getName().startsWith("raftqueue-watched-listeners")));
+        await().until(() -> Threads.named("raftqueue-watched-listeners").isEmpty());
     }
 
     @ParameterizedTest

@@ -1,5 +1,7 @@
 package io.raftqueue.internal.node;
 
+import io.raftqueue.internal.base.platform.PortableFiles;
+import io.raftqueue.simulation.TestFiles;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -32,28 +34,11 @@ class RestoredBackupTest {
         return directory.resolve("backup").resolve(ClusterFixture.id(node));
     }
 
-    private static void copy(Path from, Path to) throws IOException {
-        Files.createDirectories(to.getParent());
-        try (Stream<Path> files = Files.walk(from)) {
-            for (Path file : files.toList()) {
-                Files.copy(file, to.resolve(from.relativize(file).toString()));
-            }
-        }
-    }
-
-    private static void delete(Path tree) throws IOException {
-        try (Stream<Path> files = Files.walk(tree)) {
-            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(file);
-            }
-        }
-    }
-
     /** Backs up one node at a time, with sends in between. */
     private void backUpInTurn(ClusterFixture cluster, int sendsBetween) throws Exception {
         for (int node = 1; node <= 3; node++) {
             cluster.stop(node);
-            copy(cluster.directory(node), backup(node));
+            TestFiles.copy(cluster.directory(node), backup(node));
             cluster.start(node).awaitReady(TIMEOUT);
             for (int i = 0; i < sendsBetween; i++) {
                 cluster.queue(node).send("before " + node + " " + i);
@@ -69,9 +54,9 @@ class RestoredBackupTest {
             cluster.stop(node);
         }
         for (int node = 1; node <= 3; node++) {
-            delete(cluster.directory(node));
+            PortableFiles.deleteTree(cluster.directory(node));
             if (node >= first) {
-                copy(backup(node), cluster.directory(node));
+                TestFiles.copy(backup(node), cluster.directory(node));
             }
         }
     }

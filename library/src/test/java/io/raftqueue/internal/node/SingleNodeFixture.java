@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import io.raftqueue.simulation.Threads;
 import java.util.ArrayList;
 import static org.awaitility.Awaitility.await;
 
@@ -185,15 +186,6 @@ public final class SingleNodeFixture implements AutoCloseable {
     static void awaitExtendedBeyond(Duration time, Delivery<?> delivery) {
         long target = System.nanoTime() + time.toNanos();
         await("an extension of " + delivery).until(() -> ((LeasedMessage<?>) delivery).leaseDeadline() - target > 0);
-    }
-
-    /** Starts a blocking call on a new thread. */
-    static <V> FutureTask<V> runOnNewThread(Callable<V> call) {
-        var task = new FutureTask<>(call);
-        var thread = new Thread(task);
-        thread.setDaemon(true);
-        thread.start();
-        return task;
     }
 
     @Override

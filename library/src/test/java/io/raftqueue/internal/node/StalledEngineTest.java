@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import io.raftqueue.simulation.Threads;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -37,11 +38,7 @@ class StalledEngineTest {
         queue = node.queue("orders", PayloadCodec.bytes());
         ((ReplicatedNode) node).backend.onArrival(arrived -> {
             stalls.countDown();
-            try {
-                resume.await();
-            } catch (InterruptedException e) {
-                throw new IllegalStateException(e);
-            }
+            Threads.waitFor(resume);
         });
         queue.sendAsync(new byte[1]);
         assertThat(stalls.await(60, TimeUnit.SECONDS)).isTrue();

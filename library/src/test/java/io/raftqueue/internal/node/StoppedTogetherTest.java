@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import io.raftqueue.simulation.Threads;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -60,7 +61,7 @@ class StoppedTogetherTest {
     }
 
     private static FutureTask<Boolean> closeInBackground(AutoCloseable resource) {
-        return SingleNodeFixture.runOnNewThread(() -> {
+        return Threads.runOnNewThread(() -> {
             resource.close();
             return true;
         });

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import io.raftqueue.simulation.Threads;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -45,7 +46,7 @@ class WaitingCallersTest extends SingleNodeTestBase {
 
     @Test
     void aWaitingTakeGetsTheMessageThatArrives() throws Exception {
-        FutureTask<String> taker = SingleNodeFixture.runOnNewThread(queue::take);
+        FutureTask<String> taker = Threads.runOnNewThread(queue::take);
         queue.send("a");
         assertThat(taker.get(60, TimeUnit.SECONDS)).isEqualTo("a");
     }
@@ -106,7 +107,7 @@ class WaitingCallersTest extends SingleNodeTestBase {
     void inFlightTakeOutlivesTheWait() throws Exception {
         queue.send("slow");
         replica.hold();
-        FutureTask<String> poll = SingleNodeFixture.runOnNewThread(() -> queue.poll(Duration.ofMillis(20)));
+        FutureTask<String> poll = Threads.runOnNewThread(() -> queue.poll(Duration.ofMillis(20)));
         await().until(() -> replica.heldCommands() == 1);
         await().pollDelay(Duration.ofMillis(100)).until(() -> !poll.isDone());
         replica.release();
@@ -164,9 +165,7 @@ class WaitingCallersTest extends SingleNodeTestBase {
     @Test
     void anInterruptBeforeATakeIsProposedCostsNothing() throws Exception {
         var taker = new FutureTask<>(queue::take);
-        var thread = new Thread(taker);
-        thread.setDaemon(true);
-        thread.start();
+        Thread thread = Threads.startDaemon(taker);
         await().until(() -> thread.getState() == Thread.State.WAITING);
         thread.interrupt();
         assertThatThrownBy(() -> taker.get(60, TimeUnit.SECONDS))

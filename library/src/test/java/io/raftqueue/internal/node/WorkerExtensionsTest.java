@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import io.raftqueue.simulation.Threads;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -75,7 +76,7 @@ class WorkerExtensionsTest {
 
     /** Runs a call that may wait for the clock, for example before a retry. */
     private void whileAdvancing(Runnable call) throws Exception {
-        FutureTask<Object> running = SingleNodeFixture.runOnNewThread(Executors.callable(call));
+        FutureTask<Object> running = Threads.runOnNewThread(Executors.callable(call));
         advanceUntil(running::isDone);
         running.get();
     }

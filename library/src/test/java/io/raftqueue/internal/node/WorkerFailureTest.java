@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import io.raftqueue.simulation.Threads;
 import static io.raftqueue.internal.node.SingleNodeFixture.awaitExtendedBeyond;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -345,7 +346,7 @@ class WorkerFailureTest extends SingleNodeTestBase {
         });
         ended.await();
         await().until(() -> worker.running() == 0);
-        FutureTask<Void> closing = SingleNodeFixture.runOnNewThread(() -> {
+        FutureTask<Void> closing = Threads.runOnNewThread(() -> {
             worker.close();
             return null;
         });

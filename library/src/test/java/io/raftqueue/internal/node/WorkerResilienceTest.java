@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import io.raftqueue.simulation.Threads;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -330,7 +331,7 @@ class WorkerResilienceTest {
         queue.sendAll(Collections.nCopies(100, "m"));
         Worker worker = queue.subscribe(WorkerOptions.of(2).prefetch(50), delivery -> proceed.await());
         await().until(() -> node.queueStats("orders").leased() == 52 && worker.running() == 2);
-        var closing = SingleNodeFixture.runOnNewThread(() -> {
+        var closing = Threads.runOnNewThread(() -> {
             worker.close();
             return null;
         });

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import io.raftqueue.simulation.Threads;
 import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -377,7 +378,7 @@ class WorkerTest {
                 proceed.await();
             });
             running.await();
-            FutureTask<Void> closing = SingleNodeFixture.runOnNewThread(() -> {
+            FutureTask<Void> closing = Threads.runOnNewThread(() -> {
                 item.close();
                 return null;
             });
@@ -399,7 +400,7 @@ class WorkerTest {
             fixture.owner().close();
         });
         running.await();
-        FutureTask<Void> closing = SingleNodeFixture.runOnNewThread(() -> {
+        FutureTask<Void> closing = Threads.runOnNewThread(() -> {
             fixture.owner().close();
             return null;
         });
@@ -455,7 +456,7 @@ class WorkerTest {
             closed.countDown();
             proceed.await();
         }));
-        FutureTask<Void> waits = SingleNodeFixture.runOnNewThread(() -> {
+        FutureTask<Void> waits = Threads.runOnNewThread(() -> {
             worker.join().join();
             return null;
         });

@@ -1,5 +1,6 @@
 package io.raftqueue.server.client;
 
+import io.raftqueue.simulation.Proxies;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -136,10 +137,7 @@ class EverySettingTest extends ProxiedNodeFixture {
 
     @Test
     void httpOnAWrapperOfTheNode() throws IOException {
-        RaftNode wrapper = (RaftNode) Proxy.newProxyInstance(
-                getClass().getClassLoader(),
-                new Class<?>[] {RaftNode.class},
-                (proxy, method, arguments) -> method.invoke(node, arguments));
+        RaftNode wrapper = Proxies.of(RaftNode.class, (proxy, method, arguments) -> method.invoke(node, arguments));
         try (HttpAdapter http = serve(wrapper)) {
             put(http, JSON.createObjectNode().put("lease", "5m").put("rateLimit", "3/s"));
             assertThat(texts(get(http, "/queues/" + name).path("settings")))

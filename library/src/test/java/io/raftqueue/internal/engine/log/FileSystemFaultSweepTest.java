@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.log;
 
+import io.raftqueue.simulation.TestFiles;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.base.platform.PortableFiles;
@@ -110,10 +111,8 @@ class FileSystemFaultSweepTest {
             PortableFiles.deleteTree(data);
         }
         Files.createDirectory(data);
-        try (Stream<Path> files = Files.list(root.resolve("original"))) {
-            for (Path file : files.toList()) {
-                Files.copy(file, data.resolve(file.getFileName()));
-            }
+        for (Path file : TestFiles.list(root.resolve("original"))) {
+            Files.copy(file, data.resolve(file.getFileName()));
         }
     }
 

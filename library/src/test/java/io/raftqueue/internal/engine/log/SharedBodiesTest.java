@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.log;
 
+import io.raftqueue.simulation.Threads;
 import static io.raftqueue.internal.model.command.Subscriptions.subscriber;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -255,10 +256,7 @@ class SharedBodiesTest {
         publishScattered(node, 8);
         node.log.reclaim();
         node.snapshot();
-        var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
-        long before = threads.getCurrentThreadAllocatedBytes();
-        node.log.reclaim();
-        assertThat(threads.getCurrentThreadAllocatedBytes() - before).isLessThan(1 << 20);
+        assertThat(Threads.allocatedBy(node.log::reclaim)).isLessThan(1 << 20);
     }
 
     /** Leaves the rare messages behind, so that they are compacted, and then drains one of their queues. */

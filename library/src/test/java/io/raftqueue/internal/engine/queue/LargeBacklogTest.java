@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.queue;
 
+import io.raftqueue.simulation.Threads;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.management.ThreadMXBean;
@@ -93,7 +94,7 @@ class LargeBacklogTest {
         byte[] before = state.snapshot();
 
         StateImage[] image = new StateImage[1];
-        assertThat(allocatedBy(() -> image[0] = state.freeze()))
+        assertThat(Threads.allocatedBy(() -> image[0] = state.freeze()))
                 .as("mostly for cached results")
                 .isLessThan(80_000);
         send("big", 1_000, i -> grouped("g" + i));
@@ -168,7 +169,7 @@ class LargeBacklogTest {
         apply(new Command.Configure("big", Map.of(Setting.DELAY, 0L)));
         send("big", 1, i -> grouped("g"));
 
-        assertThat(allocatedBy(() -> send("big", 1, i -> grouped("g")))).isLessThan(50_000);
+        assertThat(Threads.allocatedBy(() -> send("big", 1, i -> grouped("g")))).isLessThan(50_000);
         assertThat(state.stats("big").deliveries().blocked()).isEqualTo(2);
     }
 
@@ -181,7 +182,7 @@ class LargeBacklogTest {
 
         int rounds = 0;
         for (; !state.findPinningBodies(1, 1_000).isEmpty(); rounds++) {
-            assertThat(allocatedBy(() -> state.findPinningBodies(1, 10))).isLessThan(20_000);
+            assertThat(Threads.allocatedBy(() -> state.findPinningBodies(1, 10))).isLessThan(20_000);
             QueueState.PinningBodies old = state.findPinningBodies(1, 1_000).get(0);
             apply(new Rewrite(
                     "big",
@@ -209,7 +210,7 @@ class LargeBacklogTest {
         holdBackGroup();
 
         assertThat(findMovable()).containsExactly(COUNT + 3L);
-        assertThat(allocatedBy(() -> state.findMovableDeadLetters("", 2)))
+        assertThat(Threads.allocatedBy(() -> state.findMovableDeadLetters("", 2)))
                 .as("the group is not read again")
                 .isLessThan(COUNT);
     }
@@ -279,13 +280,6 @@ class LargeBacklogTest {
                 .as("the buckets of their ranges")
                 .isLessThan(16 << 20);
         assertThat(QueueState.restore(state.snapshot()).hash()).isEqualTo(state.hash());
-    }
-
-    private static long allocatedBy(Runnable work) {
-        var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
-        long before = threads.getCurrentThreadAllocatedBytes();
-        work.run();
-        return threads.getCurrentThreadAllocatedBytes() - before;
     }
 
     private int passUntilNothingIsDue() {

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.queue;
 
+import io.raftqueue.simulation.Proxies;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.base.text.ReservedHeaders;
@@ -402,14 +403,9 @@ class StateModelTest {
 
         /** Returns a proxy that records all calls and forwards them. */
         private static Changes recording(List<Object> calls, Changes to) {
-            return (Changes) Proxy.newProxyInstance(
-                    Changes.class.getClassLoader(), new Class<?>[] {Changes.class}, (proxy, method, arguments) -> {
+            return Proxies.of(Changes.class, (proxy, method, arguments) -> {
                         calls.add(List.of(method.getName(), Arrays.asList(arguments)));
-                        try {
-                            return method.invoke(to, arguments);
-                        } catch (InvocationTargetException e) {
-                            throw e.getCause();
-                        }
+                                                    return Proxies.forward(to, method, arguments);
                     });
         }
 

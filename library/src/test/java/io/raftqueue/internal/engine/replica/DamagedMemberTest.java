@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.replica;
 
+import io.raftqueue.simulation.TestFiles;
 import static io.raftqueue.internal.node.ClusterFixture.awaitVoters;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -33,12 +34,6 @@ class DamagedMemberTest {
     @TempDir
     Path directory;
 
-    private static List<String> files(Path directory) throws IOException {
-        try (Stream<Path> all = Files.list(directory)) {
-            return all.map(file -> file.getFileName().toString()).sorted().toList();
-        }
-    }
-
     private static void stopAndDamage(ClusterFixture cluster, int node) throws IOException {
         cluster.queue(node).send("kept");
         cluster.stop(node);
@@ -48,7 +43,7 @@ class DamagedMemberTest {
     private static void assertRejoined(ClusterFixture cluster, RaftNode node) throws Exception {
         node.awaitReady(TIMEOUT);
         awaitVoters(node, 3);
-        await().untilAsserted(() -> assertThat(files(cluster.directory(2)))
+        await().untilAsserted(() -> assertThat(TestFiles.names(cluster.directory(2)))
                 .noneMatch(name -> name.startsWith("damaged-") || name.equals("rejoin")));
         cluster.kill(1);
         cluster.awaitLeader();
@@ -116,12 +111,12 @@ class DamagedMemberTest {
         try (var cluster = ClusterFixture.started(directory, 3)) {
             stopAndDamage(cluster, 2);
             cluster.stop(3);
-            List<String> before = files(cluster.directory(2));
+            List<String> before = TestFiles.names(cluster.directory(2));
 
             assertThatThrownBy(() -> cluster.start(2))
                     .isInstanceOf(NodeFailedException.class)
                     .hasMessageContainingAll("raft-state", "is damaged", "no leader", "start the other members");
-            assertThat(files(cluster.directory(2))).isEqualTo(before);
+            assertThat(TestFiles.names(cluster.directory(2))).isEqualTo(before);
 
             cluster.start(3);
             cluster.awaitLeader();

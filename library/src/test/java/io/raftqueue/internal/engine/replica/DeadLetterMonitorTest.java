@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.replica;
 
+import io.raftqueue.internal.model.command.SampleStats;
 import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -66,23 +67,8 @@ class DeadLetterMonitorTest {
     }
 
     private static ReplicatedQueueStats stats(int dead, long total) {
-        return new ReplicatedQueueStats(
-                "orders",
-                1,
-                0,
-                0,
-                1,
-                1,
-                0,
-                0,
-                0,
-                0,
-                0,
-                new ReplicatedQueueStats.Deliveries(0, 0, dead, 0, 0, 0, total, 0, false, 0, 0, 0, 0, false, false),
-                ReplicatedQueueStats.Settings.INITIAL,
-                QueueMetadata.NONE,
-                List.of(),
-                TopicStats.NONE);
+        var deliveries = new ReplicatedQueueStats.Deliveries(0, 0, dead, 0, 0, 0, total, 0, false, 0, 0, 0, 0, false, false);
+return SampleStats.of("orders", 0, 0, 0, deliveries, ReplicatedQueueStats.Settings.INITIAL);
     }
 
     @Test

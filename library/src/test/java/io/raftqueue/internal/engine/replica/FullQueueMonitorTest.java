@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.replica;
 
+import io.raftqueue.internal.model.command.SampleStats;
 import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -88,23 +89,8 @@ class FullQueueMonitorTest {
     private static ReplicatedQueueStats stats(long ready, long rejected) {
         Map<Setting, Long> settings = new java.util.EnumMap<>(ReplicatedQueueStats.Settings.INITIAL.values());
         settings.put(Setting.MAX_MESSAGES, 2L);
-        return new ReplicatedQueueStats(
-                "orders",
-                1,
-                ready,
-                9 * ready,
-                1,
-                1,
-                0,
-                0,
-                0,
-                0,
-                rejected,
-                ReplicatedQueueStats.Deliveries.NONE,
-                new ReplicatedQueueStats.Settings(settings, null),
-                QueueMetadata.NONE,
-                List.of(),
-                TopicStats.NONE);
+        var limited = new ReplicatedQueueStats.Settings(settings, null);
+return SampleStats.of("orders", ready, 9 * ready, rejected, ReplicatedQueueStats.Deliveries.NONE, limited);
     }
 
     @Test

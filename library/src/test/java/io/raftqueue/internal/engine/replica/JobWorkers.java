@@ -32,16 +32,10 @@ import java.util.concurrent.CompletableFuture;
  * Senders and workers of a queue with priorities, names, delivery limits and a small dead-letter queue.
  * {@link CommittedJobs} checks the log.
  */
-final class JobWorkers implements SimulatedWorkers {
-    private static final long TIMEOUT_NANOS = 120_000 * SimulatedNodes.MILLI;
-
-    private record Call(SimulatedMember at, CompletableFuture<Result> result) {}
-
+final class JobWorkers extends CommandWorkers {
     private record Held(long queueUid, Delivery delivery) {}
 
     final CommittedJobs model;
-    private final SimulatedNodes nodes;
-    private final List<Call> calls = new ArrayList<>();
     private final List<Held> held = new ArrayList<>();
 
     /** The sends with a retry id, which their sender may repeat on any member. */
@@ -50,7 +44,7 @@ final class JobWorkers implements SimulatedWorkers {
     private long nextValue = 1;
 
     JobWorkers(SimulatedNodes nodes) {
-        this.nodes = nodes;
+        super(nodes);
         model = new CommittedJobs(nodes::reportViolation);
         nodes.committed.listener = model;
     }
@@ -152,7 +146,7 @@ final class JobWorkers implements SimulatedWorkers {
     }
 
     private void readDeadLetters(SimulatedMember at) {
-        if (!SimulatedNodes.isRunning(at) || at.isOff()) {
+        if (isDown(at)) {
             return;
         }
         for (StoredMessage message :
@@ -164,13 +158,6 @@ final class JobWorkers implements SimulatedWorkers {
                 model.checkMoved(message.id(), MessageCodec.decode(body));
             }
         }
-    }
-
-    private void submit(SimulatedMember at, Command command) {
-        CompletableFuture<Result> result = new CompletableFuture<>();
-        nodes.log(() -> "a worker at " + at.name + " asks for " + command);
-        calls.add(new Call(at, result));
-        at.submit(command, result, TIMEOUT_NANOS);
     }
 
     @Override
@@ -194,13 +181,7 @@ final class JobWorkers implements SimulatedWorkers {
     @Override
     public void abandonCalls(SimulatedMember gone) {
         processResults();
-        calls.removeIf(call -> call.at() == gone);
-    }
-
-    @Override
-    public boolean answered(List<SimulatedMember> activeMembers) {
-        calls.removeIf(call -> !activeMembers.contains(call.at()));
-        return calls.isEmpty();
+        super.abandonCalls(gone);
     }
 
     /** No worker touches a dead letter, so the queue becomes empty only if the leader moves them all. */

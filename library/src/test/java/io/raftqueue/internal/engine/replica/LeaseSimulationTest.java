@@ -27,7 +27,7 @@ class LeaseSimulationTest {
     @Tag("gate")
     void leasesAreExclusiveAndNothingIsDuplicatedOrLost() {
         NodeCampaign c =
-                NodeCampaign.run(FIRST_SEED, SCHEDULES, o -> !o.violations().isEmpty(), this::schedule);
+                NodeCampaign.run(FIRST_SEED, SCHEDULES, this::schedule);
         System.out.println("with workers: " + c.summary() + "; " + tally);
         if (c.failure != null) {
             System.out.println(NodeCampaign.explain(c.failure, this::schedule));

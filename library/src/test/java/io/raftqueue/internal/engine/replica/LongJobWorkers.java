@@ -34,12 +34,11 @@ import java.util.concurrent.CompletableFuture;
  * Workers on the two subscribers of a topic, whose messages have groups and tenants. They lease batches and runs, report
  * progress, also with old receipts, postpone and cancel. The checks use only the committed commands and their results.
  */
-final class LongJobWorkers implements SimulatedWorkers, CommittedHistory.ApplyListener {
+final class LongJobWorkers extends CommandWorkers implements  CommittedHistory.ApplyListener {
 
     private static final String TOPIC = "requests";
     private static final List<String> QUEUES = List.of("requests-a", "requests-b");
     private static final long KEEP_MILLIS = 30_000;
-    private static final long TIMEOUT_NANOS = 120_000 * SimulatedNodes.MILLI;
 
     /** What the schedules must reach to prove anything. */
     enum Event {
@@ -50,8 +49,6 @@ final class LongJobWorkers implements SimulatedWorkers, CommittedHistory.ApplyLi
         DONE_ALL_THE_SAME,
         REWRITTEN
     }
-
-    private record Call(SimulatedMember at, CompletableFuture<Result> result) {}
 
     private record Receipt(String queue, long uid, Delivery delivery) {}
 
@@ -64,15 +61,13 @@ final class LongJobWorkers implements SimulatedWorkers, CommittedHistory.ApplyLi
         OutcomeKind ending;
     }
 
-    private final SimulatedNodes nodes;
     private final Set<Event> seen;
-    private final List<Call> calls = new ArrayList<>();
     private final List<Receipt> receipts = new ArrayList<>();
     private final Map<OutcomeLookup, Job> jobs = new LinkedHashMap<>();
     private long nextValue;
 
     LongJobWorkers(SimulatedNodes nodes, Set<Event> seen) {
-        this.nodes = nodes;
+        super(nodes);
         this.seen = seen;
         nodes.committed.listener = this;
     }
@@ -149,13 +144,6 @@ final class LongJobWorkers implements SimulatedWorkers, CommittedHistory.ApplyLi
         return new MessageBody(ByteBuffer.allocate(bytes).putLong(nextValue++).array(), "", Map.of(), 0, null);
     }
 
-    private void submit(SimulatedMember at, Command command) {
-        var call = new Call(at, new CompletableFuture<>());
-        nodes.log(() -> "a job at " + at.name + " asks for " + command);
-        calls.add(call);
-        at.submit(command, call.result, TIMEOUT_NANOS);
-    }
-
     @Override
     public void applied(long index, long time, CommandBatch batch, List<Result> results) {
         for (int i = 0; i < results.size(); i++) {
@@ -183,10 +171,9 @@ final class LongJobWorkers implements SimulatedWorkers, CommittedHistory.ApplyLi
             }
         } else if (result instanceof Result.Cancelled cancelled && cancelled.id() + cancelled.leasedId() > 0) {
             job(command, cancelled.id() + cancelled.leasedId()).cancelled = true;
-            note(Event.REMOVED, cancelled.id() > 0);
+            note(seen, Event.REMOVED, cancelled.id() > 0);
         } else if (command instanceof Rewrite rewrite) {
-            note(
-                    Event.REWRITTEN,
+            note(seen, Event.REWRITTEN,
                     rewrite.rewritten().stream()
                             .anyMatch(item -> item.content().equals(job(command, item.id()).progress)));
         } else if (command instanceof DeliveryCommand.SettleCommand settle
@@ -194,7 +181,7 @@ final class LongJobWorkers implements SimulatedWorkers, CommittedHistory.ApplyLi
             if (settled.stale().isEmpty()) {
                 onAccepted(settle, !settled.cancelled().isEmpty());
             } else {
-                note(Event.STALE_PROGRESS, command instanceof StoreProgress);
+                note(seen, Event.STALE_PROGRESS, command instanceof StoreProgress);
             }
         }
     }
@@ -207,7 +194,7 @@ final class LongJobWorkers implements SimulatedWorkers, CommittedHistory.ApplyLi
                 Objects.equals(
                         job.progress, at == null ? null : nodes.committed.invariants.body(at.bodyQueue(), at.body())),
                 leased + " lacks the last progress");
-        note(Event.RESUMED, at != null);
+        note(seen, Event.RESUMED, at != null);
         job.entry = leased.entry();
         receipts.add(new Receipt(command.queue(), leased.queueUid(), new Delivery(leased.firstId(), leased.entry())));
     }
@@ -217,20 +204,20 @@ final class LongJobWorkers implements SimulatedWorkers, CommittedHistory.ApplyLi
         Job job = job(command, delivery.id());
         if (command instanceof DeliveryCommand.Ack) {
             job.ending = OutcomeKind.DONE;
-            note(Event.DONE_ALL_THE_SAME, job.cancelled);
+            note(seen, Event.DONE_ALL_THE_SAME, job.cancelled);
         } else if (command instanceof DeliveryCommand.Nack) {
             job.entry = 0;
         } else {
             require(job.entry == delivery.entry() && job.ending == null, "the stale " + command + " was accepted");
             require(flagged == job.cancelled, command + " has the wrong flag");
-            note(Event.TOLD_OF_CANCELLATION, flagged);
+            note(seen, Event.TOLD_OF_CANCELLATION, flagged);
             job.progress = command instanceof StoreProgress progress && !flagged ? progress.value() : job.progress;
         }
     }
 
     /** The member may have restarted, compacted its log or installed a snapshot since it stored the progress. */
     private void check(SimulatedMember at) {
-        if (!SimulatedNodes.isRunning(at) || at.isOff()) {
+        if (isDown(at)) {
             return;
         }
         jobs.forEach((lookup, job) -> {
@@ -241,13 +228,7 @@ final class LongJobWorkers implements SimulatedWorkers, CommittedHistory.ApplyLi
                     kind.isPending() || kind == OutcomeKind.UNKNOWN || kind == OutcomeKind.NOT_KEPT || kind == ending,
                     at.name + " reports " + outcome + " instead of " + ending);
             if (outcome.progressBody() > 0) {
-                byte[] body = at.core.log.body(outcome.bodyQueue(), outcome.progressBody());
-                require(
-                        body != null
-                                && MessageCodec.decode(body)
-                                        .equals(nodes.committed.invariants.body(
-                                                outcome.bodyQueue(), outcome.progressBody())),
-                        at.name + " cannot read " + outcome);
+                require(readsCommittedBody(at, outcome.bodyQueue(), outcome.progressBody()), at.name + " cannot read " + outcome);
             }
         });
     }
@@ -256,27 +237,6 @@ final class LongJobWorkers implements SimulatedWorkers, CommittedHistory.ApplyLi
         if (!invariant) {
             nodes.reportViolation("long job: " + violation);
         }
-    }
-
-    private void note(Event event, boolean happened) {
-        if (happened) {
-            seen.add(event);
-        }
-    }
-
-    @Override
-    public void processResults() {
-        calls.removeIf(call -> call.result.isDone());
-    }
-
-    @Override
-    public void abandonCalls(SimulatedMember gone) {
-        calls.removeIf(call -> call.at == gone);
-    }
-
-    @Override
-    public boolean answered(List<SimulatedMember> activeMembers) {
-        return calls.stream().noneMatch(call -> activeMembers.contains(call.at));
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.replica;
 
+import io.raftqueue.simulation.TestFiles;
 import static io.raftqueue.internal.node.ClusterFixture.awaitVoters;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -145,7 +146,7 @@ class LostDirectoryScenariosTest {
                             "join(\"" + cluster.raftAddress(2) + "\")", "join(\"" + cluster.raftAddress(3) + "\")");
             assertThat(mistaken.status().failed()).isTrue();
             cluster.stop(1);
-            assertThat(names(cluster.directory(1))).containsExactly("LOCK");
+            assertThat(TestFiles.names(cluster.directory(1))).containsExactly("LOCK");
 
             cluster.startAt(1, builder -> builder.awaitJoin());
             cluster.node(leader).join("node01", cluster.raftAddress(1), TIMEOUT).join();
@@ -203,7 +204,7 @@ class LostDirectoryScenariosTest {
                         .contains(ClusterFixture.id(node) + " belongs to cluster "
                                 + cluster.node(2).status().clusterId());
                 cluster.stop(node);
-                assertThat(names(cluster.directory(node))).containsExactly("LOCK");
+                assertThat(TestFiles.names(cluster.directory(node))).containsExactly("LOCK");
             }
         }
     }
@@ -229,12 +230,6 @@ class LostDirectoryScenariosTest {
             await().atMost(TIMEOUT).until(() -> mistaken.status().failed());
             assertThat(mistaken.status().lastError())
                     .contains("node01 belongs to cluster", "empty it, and start it without bootstrap()");
-        }
-    }
-
-    private static List<String> names(Path directory) throws IOException {
-        try (Stream<Path> all = Files.list(directory)) {
-            return all.map(path -> String.valueOf(path.getFileName())).toList();
         }
     }
 

@@ -77,10 +77,12 @@ final class NodeCampaign {
         return c;
     }
 
-    static NodeCampaign run(
-            long firstSeed,
-            int schedules,
-            Predicate<NodeSchedule.Outcome> isFailure,
+    /** As above, on one thread and without reports of progress. */
+    static NodeCampaign run(long firstSeed, int schedules, LongFunction<NodeSchedule> schedule) {
+        return run(firstSeed, schedules, outcome -> !outcome.violations().isEmpty(), schedule);
+    }
+
+    static NodeCampaign run(long firstSeed, int schedules, Predicate<NodeSchedule.Outcome> isFailure,
             LongFunction<NodeSchedule> schedule) {
         NodeCampaign c = new NodeCampaign(firstSeed, schedules);
         c.run(1, isFailure, schedule);

@@ -124,7 +124,7 @@ class NodeSimulationTest {
 
     @Test
     void missingFsyncIsDetected() {
-        NodeCampaign c = NodeCampaign.run(FIRST_SEED, 2000, o -> !o.violations().isEmpty(), seed -> {
+        NodeCampaign c = NodeCampaign.run(FIRST_SEED, 2000, seed -> {
             NodeSchedule s = new NodeSchedule(seed, 3);
             s.nodes.fsync = false;
             return s;

@@ -20,7 +20,7 @@ class OutcomeSimulationTest {
     void noOutcomeIsWrongAndEveryWaiterEndsUnderFaults() {
         Set<OutcomeWorkers.Event> seen = ConcurrentHashMap.newKeySet();
         NodeCampaign campaign = NodeCampaign.run(
-                FIRST_SEED, SCHEDULES, outcome -> !outcome.violations().isEmpty(), seed -> {
+                FIRST_SEED, SCHEDULES, seed -> {
                     var schedule = new NodeSchedule(seed, 3);
                     schedule.settlesOneIn = 4;
                     schedule.nodes.workers = new OutcomeWorkers(schedule.nodes, seen);
@@ -35,7 +35,7 @@ class OutcomeSimulationTest {
     void progressIsFencedAndCancellingIsFinalUnderFaults() {
         Set<LongJobWorkers.Event> seen = ConcurrentHashMap.newKeySet();
         NodeCampaign campaign = NodeCampaign.run(
-                FIRST_SEED, SCHEDULES, outcome -> !outcome.violations().isEmpty(), seed -> {
+                FIRST_SEED, SCHEDULES, seed -> {
                     var schedule = new NodeSchedule(seed, 3);
                     schedule.settlesOneIn = 4;
                     schedule.nodes.workers = new LongJobWorkers(schedule.nodes, seen);

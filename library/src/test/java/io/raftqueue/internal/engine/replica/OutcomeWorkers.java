@@ -33,11 +33,10 @@ import java.util.concurrent.CompletableFuture;
  * results. Callers wait for outcomes on any member. It derives from the committed log how each message has ended, and checks
  * what each member reports and reads from its own log.
  */
-final class OutcomeWorkers implements SimulatedWorkers, CommittedHistory.ApplyListener {
+final class OutcomeWorkers extends CommandWorkers implements  CommittedHistory.ApplyListener {
     private static final String QUEUE = "exports";
     private static final String DEAD = "exports-dead";
     private static final long KEEP_MILLIS = 30_000;
-    private static final long TIMEOUT_NANOS = 120_000 * SimulatedNodes.MILLI;
 
     /** What the schedules must reach to prove anything. */
     enum Event {
@@ -49,16 +48,12 @@ final class OutcomeWorkers implements SimulatedWorkers, CommittedHistory.ApplyLi
         WOKEN
     }
 
-    private record Call(SimulatedMember at, CompletableFuture<Result> result) {}
-
     private record Waiter(SimulatedMember at, long id, CompletableFuture<List<StoredOutcome>> ended) {}
 
     /** @param result null for none */
     private record Ending(OutcomeKind kind, MessageBody result) {}
 
-    private final SimulatedNodes nodes;
     private final Set<Event> seen;
-    private final List<Call> calls = new ArrayList<>();
     private final List<Waiter> waiters = new ArrayList<>();
     private final List<Delivery> deliveries = new ArrayList<>();
     private final ArrayDeque<Delivery> unsettled = new ArrayDeque<>();
@@ -68,7 +63,7 @@ final class OutcomeWorkers implements SimulatedWorkers, CommittedHistory.ApplyLi
     private long nextValue;
 
     OutcomeWorkers(SimulatedNodes nodes, Set<Event> seen) {
-        this.nodes = nodes;
+        super(nodes);
         this.seen = seen;
         nodes.committed.listener = this;
     }
@@ -136,13 +131,6 @@ final class OutcomeWorkers implements SimulatedWorkers, CommittedHistory.ApplyLi
         return new MessageBody(ByteBuffer.allocate(bytes).putLong(nextValue++).array(), "", Map.of(), 0, null);
     }
 
-    private void submit(SimulatedMember at, Command command) {
-        CompletableFuture<Result> result = new CompletableFuture<>();
-        nodes.log(() -> "a worker at " + at.name + " asks for " + command);
-        calls.add(new Call(at, result));
-        at.submit(command, result, TIMEOUT_NANOS);
-    }
-
     private void await(SimulatedMember at, long id) {
         var ended = new CompletableFuture<List<StoredOutcome>>();
         at.core.stateWatcher.outcomes.add(List.of(new OutcomeLookup(QUEUE, id)), ended, at.core.state());
@@ -174,15 +162,14 @@ final class OutcomeWorkers implements SimulatedWorkers, CommittedHistory.ApplyLi
                 endings.put(taken.firstId() + i, new Ending(OutcomeKind.TAKEN, null));
             }
         } else if (command instanceof Rewrite rewrite) {
-            note(
-                    Event.REWRITTEN,
+            note(seen, Event.REWRITTEN,
                     rewrite.rewritten().stream()
                             .anyMatch(item -> endings.containsKey(item.id())
                                     && item.content()
                                             .equals(endings.get(item.id()).result())));
         } else if (command.unwrap() instanceof DeliveryCommand.Ack ack
                 && result instanceof Result.Settled settled
-                && !note(Event.STALE_ACK, !settled.stale().isEmpty())) {
+                && !note(seen, Event.STALE_ACK, !settled.stale().isEmpty())) {
             // A leader without disk space drops the result.
             OutcomeKind kind =
                     command instanceof AckWithResults && command.bodies() == 0 ? OutcomeKind.UNKNOWN : OutcomeKind.DONE;
@@ -191,20 +178,13 @@ final class OutcomeWorkers implements SimulatedWorkers, CommittedHistory.ApplyLi
         }
     }
 
-    private boolean note(Event event, boolean happened) {
-        if (happened) {
-            seen.add(event);
-        }
-        return happened;
-    }
-
     /** The member may have restarted, compacted its log or installed a snapshot since it stored the results. */
     private void check(SimulatedMember at) {
         ReplicatedQueueStats stats = at.core.state().stats(QUEUE);
-        if (stats == null || !SimulatedNodes.isRunning(at) || at.isOff()) {
+        if (stats == null || isDown(at)) {
             return;
         }
-        note(Event.FORGOTTEN, stats.outcomes().forgotten() > 0);
+        note(seen, Event.FORGOTTEN, stats.outcomes().forgotten() > 0);
         for (long id = 1; id < stats.nextId(); id++) {
             StoredOutcome outcome = outcome(at, id);
             checkTruth(at, outcome);
@@ -234,13 +214,13 @@ final class OutcomeWorkers implements SimulatedWorkers, CommittedHistory.ApplyLi
         if (!right) {
             nodes.reportViolation("outcome: " + at.name + " reports " + outcome + " instead of " + ending);
         }
-        note(Event.RESULT, outcome.kind() == OutcomeKind.DONE && outcome.hasBody());
-        note(Event.MOVED, DEAD.equals(outcome.movedTo()));
+        note(seen, Event.RESULT, outcome.kind() == OutcomeKind.DONE && outcome.hasBody());
+        note(seen, Event.MOVED, DEAD.equals(outcome.movedTo()));
     }
 
     @Override
     public void processResults() {
-        calls.removeIf(call -> call.result().isDone());
+        super.processResults();
         for (Waiter waiter : waiters) {
             if (waiter.ended().isDone()) {
                 seen.add(Event.WOKEN);
@@ -254,15 +234,14 @@ final class OutcomeWorkers implements SimulatedWorkers, CommittedHistory.ApplyLi
 
     @Override
     public void abandonCalls(SimulatedMember gone) {
-        calls.removeIf(call -> call.at() == gone);
+        super.abandonCalls(gone);
         waiters.removeIf(waiter -> waiter.at() == gone);
     }
 
     @Override
     public boolean answered(List<SimulatedMember> activeMembers) {
-        calls.removeIf(call -> !activeMembers.contains(call.at()));
         waiters.removeIf(waiter -> !activeMembers.contains(waiter.at()));
-        return calls.isEmpty();
+        return super.answered(activeMembers);
     }
 
     /** Also waits until the outcomes have expired, after which they may hold no resources. */

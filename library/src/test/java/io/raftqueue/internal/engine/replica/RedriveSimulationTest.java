@@ -39,7 +39,6 @@ class RedriveSimulationTest {
         NodeCampaign campaign = NodeCampaign.run(
                 FIRST_SEED,
                 Math.max(1, SCHEDULES / share),
-                outcome -> !outcome.violations().isEmpty(),
                 schedules);
 
         System.out.printf(

@@ -44,10 +44,9 @@ import org.jspecify.annotations.Nullable;
  * the cleaner busy. {@link StateInvariants} checks each entry. This class checks that each message is acknowledged exactly
  * once in the end, that every member has its body, and that the cleaner frees the garbage and then stops.
  */
-final class RedriveWorkers implements SimulatedWorkers, CommittedHistory.ApplyListener {
+final class RedriveWorkers extends CommandWorkers implements  CommittedHistory.ApplyListener {
     private static final String QUEUE = "orders";
     private static final String DEAD_LETTERS = "orders-dead";
-    private static final long TIMEOUT_NANOS = 120_000 * SimulatedNodes.MILLI;
     private static final long HOUR_MILLIS = 3_600_000;
     private static final int LARGE_BYTES = 300_000;
     private static final List<String> ERRORS = List.of("timeout", "refused");
@@ -73,17 +72,13 @@ final class RedriveWorkers implements SimulatedWorkers, CommittedHistory.ApplyLi
         }
     }
 
-    private record Call(SimulatedMember at, boolean sends, CompletableFuture<Result> result) {}
-
     private record Held(Delivery delivery, MessageBody body) {}
 
-    private final SimulatedNodes nodes;
     private final StateInvariants invariants;
     private final Shape shape;
     private final AtomicInteger completedUnderFaults;
     private final AtomicInteger rewrites;
     private final boolean hasDeadLetterQueue;
-    private final List<Call> calls = new ArrayList<>();
 
     /** The committed leases that no worker has settled or given up. */
     private final List<List<Held>> responses = new ArrayList<>();
@@ -111,9 +106,9 @@ final class RedriveWorkers implements SimulatedWorkers, CommittedHistory.ApplyLi
             boolean hasDeadLetterQueue,
             AtomicInteger completedUnderFaults,
             AtomicInteger rewrites) {
+        super(nodes);
         this.completedUnderFaults = completedUnderFaults;
         this.rewrites = rewrites;
-        this.nodes = nodes;
         this.invariants = nodes.committed.invariants;
         this.shape = shape;
         this.hasDeadLetterQueue = hasDeadLetterQueue;
@@ -139,7 +134,8 @@ final class RedriveWorkers implements SimulatedWorkers, CommittedHistory.ApplyLi
             return;
         }
         int batches = sent.size() / shape.batchSize;
-        if (batches + calls.stream().filter(Call::sends).count() < shape.batches) {
+        long sending = calls.stream().filter(call -> call.command() instanceof SendingCommand.SendEach).count();
+if (batches + sending < shape.batches) {
             send(at);
         }
         while (!responses.isEmpty() && nodes.random.nextInt(4) > 0) {
@@ -280,11 +276,10 @@ final class RedriveWorkers implements SimulatedWorkers, CommittedHistory.ApplyLi
         return values[nodes.random.nextInt(values.length)];
     }
 
-    private void submit(SimulatedMember at, Command command) {
-        CompletableFuture<Result> result = new CompletableFuture<>();
-        nodes.log(() -> "a worker at " + at.name + " asks for " + command.tag());
-        calls.add(new Call(at, command instanceof SendingCommand.SendEach, result));
-        at.submit(command, result, TIMEOUT_NANOS);
+    /** The whole command would print thousands of messages. */
+    @Override
+    String describe(Command command) {
+        return command.tag().toString();
     }
 
     @Override
@@ -338,22 +333,6 @@ final class RedriveWorkers implements SimulatedWorkers, CommittedHistory.ApplyLi
         }
     }
 
-    @Override
-    public void processResults() {
-        calls.removeIf(call -> call.result().isDone());
-    }
-
-    @Override
-    public void abandonCalls(SimulatedMember gone) {
-        calls.removeIf(call -> call.at() == gone);
-    }
-
-    @Override
-    public boolean answered(List<SimulatedMember> activeMembers) {
-        calls.removeIf(call -> !activeMembers.contains(call.at()));
-        return calls.isEmpty();
-    }
-
     /** Redrives and acknowledges all but the delayed messages, waits for the cleaner, and then acknowledges those too. */
     @Override
     public boolean drain(SimulatedMember leader, List<SimulatedMember> activeMembers) {
@@ -385,7 +364,7 @@ final class RedriveWorkers implements SimulatedWorkers, CommittedHistory.ApplyLi
                     state.findPinningBodies(nodes.logOptions.segmentBytes(), 1).isEmpty();
             if (cleaned) {
                 checkGarbage(stats, delayed);
-                activeMembers.forEach(this::checkBodies);
+                activeMembers.forEach(at -> checkBodies(at, QUEUE, EnumSet.allOf(StoredState.class)));
                 delayed.forEach(message -> submit(leader, new DeliveryCommand.MakeReady(QUEUE, message.id())));
             }
         }
@@ -405,20 +384,6 @@ final class RedriveWorkers implements SimulatedWorkers, CommittedHistory.ApplyLi
                 .sum();
         if (retained > 2 * liveBytes + 100L * live.size() + nodes.logOptions.segmentBytes()) {
             nodes.reportViolation("cleaner: " + live.size() + " messages of " + liveBytes + " bytes keep " + retained);
-        }
-    }
-
-    private void checkBodies(SimulatedMember at) {
-        if (!SimulatedNodes.isRunning(at) || at.isOff()) {
-            return;
-        }
-        for (StoredMessage message :
-                at.core.state().messages(QUEUE, EnumSet.allOf(StoredState.class), 0, Integer.MAX_VALUE)) {
-            byte[] body = at.core.log.body(message.bodyQueue(), message.body());
-            if (body == null
-                    || !MessageCodec.decode(body).equals(invariants.body(message.bodyQueue(), message.body()))) {
-                nodes.reportViolation("body: " + at.name + " cannot read " + message);
-            }
         }
     }
 

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.replica;
 
+import io.raftqueue.simulation.TestFiles;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -45,7 +46,7 @@ class RestoredBackupsScenariosTest {
         int[] lost = {follower, leader};
         for (int node : lost) { // the leader last, so that its backup lacks the next term
             cluster.kill(node);
-            copy(cluster.directory(node), backup(node));
+            TestFiles.copy(cluster.directory(node), backup(node));
             cluster.awaitLeader();
             cluster.start(node).awaitReady(TIMEOUT);
         }
@@ -61,7 +62,7 @@ class RestoredBackupsScenariosTest {
         }
         for (int node : lost) {
             DataFiles.delete(cluster.directory(node));
-            copy(backup(node), cluster.directory(node));
+            TestFiles.copy(backup(node), cluster.directory(node));
         }
         // Terms are derived from the start time in seconds, and no real restore is as fast as this test.
         await().atMost(TIMEOUT).until(() -> Instant.now().getEpochSecond() > term);
@@ -78,14 +79,6 @@ class RestoredBackupsScenariosTest {
 
     private Path backup(int node) {
         return directory.resolve("backup" + node);
-    }
-
-    private static void copy(Path from, Path to) throws IOException {
-        try (Stream<Path> files = Files.walk(from)) {
-            for (Path file : files.toList()) {
-                Files.copy(file, to.resolve(from.relativize(file).toString()));
-            }
-        }
     }
 
     /** Only the third member still has the writes acknowledged since the backups. */
@@ -114,7 +107,7 @@ class RestoredBackupsScenariosTest {
             cluster.kill(empty);
             cluster.kill(copied);
             DataFiles.delete(cluster.directory(copied));
-            copy(backup(copied), cluster.directory(copied));
+            TestFiles.copy(backup(copied), cluster.directory(copied));
             DataFiles.delete(cluster.directory(empty));
             cluster.start(copied);
             cluster.start(survivor);
@@ -135,14 +128,14 @@ class RestoredBackupsScenariosTest {
             int follower = cluster.follower();
             cluster.queue(follower).send("before");
             cluster.stop(follower);
-            copy(cluster.directory(follower), backup(follower));
+            TestFiles.copy(cluster.directory(follower), backup(follower));
             cluster.start(follower).awaitReady(TIMEOUT);
             for (int i = 0; i < 30; i++) {
                 cluster.queue(follower).send("after " + i);
             }
             cluster.stop(follower);
             DataFiles.delete(cluster.directory(follower));
-            copy(backup(follower), cluster.directory(follower));
+            TestFiles.copy(backup(follower), cluster.directory(follower));
             cluster.start(follower);
             await().atMost(TIMEOUT)
                     .until(() -> cluster.node(follower)

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.replica;
 
+import io.raftqueue.TestNodes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -93,20 +94,10 @@ class TooLittleHeapTest {
     }
 
     private RaftNode open(ManualClock clock) {
-        var options = new NodeOptions(
-                "node01",
+        var options = TestNodes.options("node01",
                 directory.resolve("data"),
                 new NodeOptions.Begin.Standalone(),
-                ReplicasFixture.freeAddresses(1).get(0),
-                null,
-                "",
-                Duration.ofSeconds(100),
-                1 << 20,
-                16 << 20,
-                0,
-                true,
-                false,
-                List.of());
+                ReplicasFixture.freeAddresses(1).get(0), Duration.ofSeconds(100), true);
         var timing = new Timing(clock, Timing.DEFAULT.electionTimeout());
         var transport = new TransportChoice(Transport.DIRECT, null);
         return MemberNode.start(options, transport, timing, HeapBudget.ofThisProcess(), 0);

@@ -20,7 +20,7 @@ class TopicSimulationTest {
     void noPublishIsPartialRepeatedOrReorderedUnderFaults() {
         Set<TopicWorkers.Event> seen = ConcurrentHashMap.newKeySet();
         NodeCampaign campaign = NodeCampaign.run(
-                FIRST_SEED, SCHEDULES, outcome -> !outcome.violations().isEmpty(), seed -> {
+                FIRST_SEED, SCHEDULES, seed -> {
                     var schedule = new NodeSchedule(seed, 3);
                     schedule.settlesOneIn = 8;
                     schedule.nodes.workers = new TopicWorkers(schedule.nodes, seen);

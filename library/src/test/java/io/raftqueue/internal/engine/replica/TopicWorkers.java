@@ -31,15 +31,12 @@ import java.util.concurrent.CompletableFuture;
  * Publishers that repeat their keyed batches on any member, subscribers that come and go, one that is often full, and one
  * that is stalled until the end. It derives from the committed log what each queue must deliver, and in which order.
  */
-final class TopicWorkers implements SimulatedWorkers, CommittedHistory.ApplyListener {
+final class TopicWorkers extends CommandWorkers implements  CommittedHistory.ApplyListener {
     private static final String TOPIC = "events";
     private static final String SMALL = "events-small";
     private static final String STALLED = "events-stalled";
     private static final List<String> QUEUES = List.of(TOPIC, "events-a", "events-b", SMALL, STALLED);
-    private static final long TIMEOUT_NANOS = 120_000 * SimulatedNodes.MILLI;
     private static final long SMALL_CAPACITY = 6;
-
-    private record Call(SimulatedMember at, CompletableFuture<Result> result) {}
 
     /** What the schedules must reach to prove anything. */
     enum Event {
@@ -50,9 +47,7 @@ final class TopicWorkers implements SimulatedWorkers, CommittedHistory.ApplyList
         UNSUBSCRIBED
     }
 
-    private final SimulatedNodes nodes;
     private final Set<Event> seen;
-    private final List<Call> calls = new ArrayList<>();
     private final List<Command> published = new ArrayList<>();
     private final Map<String, Subscriber> subscribers = new TreeMap<>();
     private final Map<String, ArrayDeque<MessageBody>> expected = new TreeMap<>();
@@ -64,7 +59,7 @@ final class TopicWorkers implements SimulatedWorkers, CommittedHistory.ApplyList
     private long nextValue = 1;
 
     TopicWorkers(SimulatedNodes nodes, Set<Event> seen) {
-        this.nodes = nodes;
+        super(nodes);
         this.seen = seen;
         QUEUES.forEach(queue -> expected.put(queue, new ArrayDeque<>()));
         nodes.committed.listener = this;
@@ -120,13 +115,6 @@ final class TopicWorkers implements SimulatedWorkers, CommittedHistory.ApplyList
         return new SendingCommand.SendEach(TOPIC, messages);
     }
 
-    private void submit(SimulatedMember at, Command command) {
-        CompletableFuture<Result> result = new CompletableFuture<>();
-        nodes.log(() -> "a worker at " + at.name + " asks for " + command);
-        calls.add(new Call(at, result));
-        at.submit(command, result, TIMEOUT_NANOS);
-    }
-
     @Override
     public void applied(long index, long time, CommandBatch batch, List<Result> results) {
         for (int i = 0; i < results.size(); i++) {
@@ -140,7 +128,7 @@ final class TopicWorkers implements SimulatedWorkers, CommittedHistory.ApplyList
         if (command instanceof Subscribe subscribe) {
             subscribe.subscribers().forEach(each -> subscribers.put(each.queue(), each));
         } else if (command instanceof Unsubscribe unsubscribe) {
-            note(Event.UNSUBSCRIBED, subscribers.remove(unsubscribe.subscriber()) != null);
+            note(seen, Event.UNSUBSCRIBED, subscribers.remove(unsubscribe.subscriber()) != null);
         } else if (command instanceof Command.Configure) {
             limited = true;
         } else if (command instanceof SendingCommand.SendEach send) {
@@ -162,7 +150,7 @@ final class TopicWorkers implements SimulatedWorkers, CommittedHistory.ApplyList
                 .map(SendingCommand.OutgoingMessage::message)
                 .toList();
         Long storedAt = keys.get(bodies.get(0).key());
-        if (note(Event.REPEATED, storedAt != null && time < storedAt + Setting.DEDUPLICATION_WINDOW.initial())) {
+        if (note(seen, Event.REPEATED, storedAt != null && time < storedAt + Setting.DEDUPLICATION_WINDOW.initial())) {
             return;
         }
         Map<String, List<MessageBody>> copies = new TreeMap<>(subscribers.isEmpty() ? Map.of(TOPIC, bodies) : Map.of());
@@ -173,59 +161,22 @@ final class TopicWorkers implements SimulatedWorkers, CommittedHistory.ApplyList
                         .toList()));
         int added = copies.getOrDefault(SMALL, List.of()).size();
         boolean full = limited && added > 0 && expected.get(SMALL).size() + added > SMALL_CAPACITY;
-        if (note(Event.DROPPED, full && subscribers.get(SMALL).dropWhenFull())) {
+        if (note(seen, Event.DROPPED, full && subscribers.get(SMALL).dropWhenFull())) {
             copies.remove(SMALL);
         }
-        boolean refused = note(Event.REFUSED, full && copies.containsKey(SMALL));
+        boolean refused = note(seen, Event.REFUSED, full && copies.containsKey(SMALL));
         if (refused != (result instanceof Result.Refused)) {
             nodes.reportViolation(
                     "topic: " + result + " with " + expected.get(SMALL).size() + " in " + SMALL);
         } else if (!refused) {
-            note(Event.SHARED, copies.size() > 2);
+            note(seen, Event.SHARED, copies.size() > 2);
             keys.put(bodies.get(0).key(), time);
             copies.forEach((queue, own) -> expected.get(queue).addAll(own));
         }
     }
 
-    private boolean note(Event event, boolean happened) {
-        if (happened) {
-            seen.add(event);
-        }
-        return happened;
-    }
-
-    /** The member may have restarted, compacted its log or installed a snapshot since it stored them. */
     private void checkBodies(SimulatedMember at) {
-        if (!SimulatedNodes.isRunning(at) || at.isOff()) {
-            return;
-        }
-        for (String queue : QUEUES) {
-            for (StoredMessage message :
-                    at.core.state().messages(queue, EnumSet.of(StoredState.READY), 0, Integer.MAX_VALUE)) {
-                byte[] body = at.core.log.body(message.bodyQueue(), message.body());
-                if (body == null
-                        || !MessageCodec.decode(body)
-                                .equals(nodes.committed.invariants.body(message.bodyQueue(), message.body()))) {
-                    nodes.reportViolation("body: " + at.name + " cannot read " + message + " of " + queue);
-                }
-            }
-        }
-    }
-
-    @Override
-    public void processResults() {
-        calls.removeIf(call -> call.result().isDone());
-    }
-
-    @Override
-    public void abandonCalls(SimulatedMember gone) {
-        calls.removeIf(call -> call.at() == gone);
-    }
-
-    @Override
-    public boolean answered(List<SimulatedMember> activeMembers) {
-        calls.removeIf(call -> !activeMembers.contains(call.at()));
-        return calls.isEmpty();
+        QUEUES.forEach(queue -> checkBodies(at, queue, EnumSet.of(StoredState.READY)));
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.http.monitoring;
 
+import io.raftqueue.simulation.Threads;
 import io.raftqueue.http.ServedNodeFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -51,12 +52,9 @@ class ManyQueuesTest extends ServedNodeFixture {
 
     /** Returns the bytes that the task allocates once it has seen the queues. */
     private static long allocatedBy(Runnable task) {
-        var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+                task.run();
         task.run();
-        task.run();
-        long before = threads.getCurrentThreadAllocatedBytes();
-        task.run();
-        return threads.getCurrentThreadAllocatedBytes() - before;
+        return Threads.allocatedBy(task);
     }
 
     private static HttpResponse<String> get(String path) throws Exception {

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.http.sqs;
 
+import io.raftqueue.internal.model.command.SampleStats;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.raftqueue.fuzz.FuzzTarget;
@@ -142,7 +143,7 @@ public final class SqsFuzzTargets {
     }
 
     private static FuzzTarget requests(Function<byte[], Struct> reader, String... seeds) {
-        var encoder = new MessageEncoder(emptyQueue(), MessageEncoder.MAX_BYTES, null, RequestTrace.NONE);
+        var encoder = new MessageEncoder(SampleStats.of("q", 0), MessageEncoder.MAX_BYTES, null, RequestTrace.NONE);
         return target(
                 input -> {
                     Struct request = reader.apply(input);
@@ -159,26 +160,6 @@ public final class SqsFuzzTargets {
                 seeds);
     }
 
-    private static ReplicatedQueueStats emptyQueue() {
-        return new ReplicatedQueueStats(
-                "q",
-                1,
-                0,
-                0,
-                1,
-                1,
-                0,
-                0,
-                0,
-                0,
-                0,
-                ReplicatedQueueStats.Deliveries.NONE,
-                ReplicatedQueueStats.Settings.INITIAL,
-                QueueMetadata.NONE,
-                List.of(),
-                TopicStats.NONE);
-    }
-
     /** A message that was accepted comes back with the same checksums, and with the same text in both formats. */
     private static void roundTrip(Struct entry, MessageEncoder.Encoded sent) {
         MessageBody body = sent.message().message();
@@ -186,7 +167,7 @@ public final class SqsFuzzTargets {
                 .with(Field.MESSAGE_ATTRIBUTE_NAMES, List.of("All"))
                 .with(Field.ATTRIBUTE_NAMES, List.of("All"));
         Struct received =
-                new MessageDecoder(emptyQueue(), () -> "r", all).decode(new Received(1, body, 1, 1, "receipt"));
+                new MessageDecoder(SampleStats.of("q", 0), () -> "r", all).decode(new Received(1, body, 1, 1, "receipt"));
         check(
                 sent.checksums().required(Field.MD5_OF_MESSAGE_BODY).equals(received.text(Field.MD5_OF_BODY)),
                 "MD5 of the body");

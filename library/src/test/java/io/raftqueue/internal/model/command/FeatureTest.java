@@ -1,5 +1,6 @@
 package io.raftqueue.internal.model.command;
 
+import io.raftqueue.simulation.TestFiles;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -23,11 +24,9 @@ class FeatureTest {
         Pattern level = Pattern.compile("\\bLEVEL_[0-9]");
         Set<String> packages = new TreeSet<>();
         for (String module : List.of(".", "spring-boot-starter", "../server-launcher")) {
-            try (Stream<Path> files = Files.walk(Path.of(module, "src/main/java"))) {
-                for (Path file : files.filter(Files::isRegularFile).toList()) {
-                    if (level.matcher(Files.readString(file)).find()) {
-                        packages.add(file.getParent().getFileName().toString());
-                    }
+            for (Path file : TestFiles.below(Path.of(module, "src/main/java"), "")) {
+                if (level.matcher(Files.readString(file)).find()) {
+                    packages.add(file.getParent().getFileName().toString());
                 }
             }
         }

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.model.health;
 
+import io.raftqueue.simulation.Threads;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -163,7 +164,7 @@ class HealthMonitorTest {
     @Tag("slow")
     void idleQueuesWithMovedDeadLettersAreRarelyChecked() throws InterruptedException {
         moveDeadLetters(200);
-        assertThat(allocatedBy(() -> run(60)) / 60)
+        assertThat(Threads.allocatedBy(() -> run(60)) / 60)
                 .as("a check of one queue takes 20,000 bytes")
                 .isLessThan(200 * 2_000);
     }
@@ -234,17 +235,10 @@ class HealthMonitorTest {
                 .hasSize(queues);
 
         clock.skip(Duration.ofSeconds(1));
-        assertThat(allocatedBy(health::tick)).isLessThan(4L * queues);
-        assertThat(allocatedBy(tracker::check))
+        assertThat(Threads.allocatedBy(health::tick)).isLessThan(4L * queues);
+        assertThat(Threads.allocatedBy(tracker::check))
                 .as("the stats of each queue alone take 160 bytes")
                 .isLessThan(64L * queues);
         assertThat(rounds).isZero();
-    }
-
-    private static long allocatedBy(Runnable task) {
-        var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
-        long before = threads.getCurrentThreadAllocatedBytes();
-        task.run();
-        return threads.getCurrentThreadAllocatedBytes() - before;
     }
 }

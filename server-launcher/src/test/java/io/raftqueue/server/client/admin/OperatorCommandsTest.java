@@ -1,5 +1,6 @@
 package io.raftqueue.server.client.admin;
 
+import io.raftqueue.simulation.TestFiles;
 import io.raftqueue.http.ServedNodeFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -44,12 +45,6 @@ class OperatorCommandsTest extends ServedNodeFixture {
         return CommandRun.against(http.address(), arguments);
     }
 
-    private List<String> files() throws IOException {
-        try (Stream<Path> files = Files.list(directory)) {
-            return files.map(file -> file.getFileName().toString()).sorted().toList();
-        }
-    }
-
     @Test
     @DisabledOnOs(OS.WINDOWS)
     void backupReplacesExistingFile() throws IOException {
@@ -60,7 +55,7 @@ class OperatorCommandsTest extends ServedNodeFixture {
 
         assertThat(backup.code()).as(backup.err()).isZero();
         assertThat(backup.out()).contains("\"messages\":3", "shop.backup");
-        assertThat(files()).containsExactly("shop.backup");
+        assertThat(TestFiles.names(directory)).containsExactly("shop.backup");
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
                 .isEqualTo("rw-------");
         try (InputStream written = Files.newInputStream(file)) {
@@ -77,7 +72,7 @@ class OperatorCommandsTest extends ServedNodeFixture {
 
         assertThat(queue("backup", directory.toString(), "--keep=2").code()).isZero();
 
-        assertThat(files()).hasSize(3).contains("other.backup", "raftqueue-20200103T000000Z.backup");
+        assertThat(TestFiles.names(directory)).hasSize(3).contains("other.backup", "raftqueue-20200103T000000Z.backup");
         assertThat(queue("backup", directory.resolve("x").toString(), "--keep=2")
                         .code())
                 .isEqualTo(2);
@@ -93,7 +88,7 @@ class OperatorCommandsTest extends ServedNodeFixture {
         try (BackupFile other = BackupFile.create(running)) {
             assertThat(queue("backup", directory.toString()).code()).isZero();
 
-            assertThat(files()).hasSize(2).contains(running.getFileName() + ".part");
+            assertThat(TestFiles.names(directory)).hasSize(2).contains(running.getFileName() + ".part");
             var complete = new ByteArrayOutputStream();
             node.backup(complete);
             other.write(new ByteArrayInputStream(complete.toByteArray()));
@@ -106,7 +101,7 @@ class OperatorCommandsTest extends ServedNodeFixture {
 
         assertThat(queue("backup", directory.toString(), "--keep=1").code()).isZero();
 
-        assertThat(files())
+        assertThat(TestFiles.names(directory))
                 .singleElement()
                 .asString()
                 .startsWith("raftqueue-20")
@@ -133,7 +128,7 @@ class OperatorCommandsTest extends ServedNodeFixture {
             assertThat(shorter.code()).isEqualTo(1);
             assertThat(shorter.err()).contains("not a complete backup (it is truncated, at byte");
         }
-        assertThat(files()).containsExactly("shop.backup");
+        assertThat(TestFiles.names(directory)).containsExactly("shop.backup");
         assertThat(file).hasContent("an older one");
     }
 

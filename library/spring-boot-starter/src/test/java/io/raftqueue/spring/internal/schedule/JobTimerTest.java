@@ -1,5 +1,6 @@
 package io.raftqueue.spring.internal.schedule;
 
+import io.raftqueue.simulation.Proxies;
 import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -95,8 +96,7 @@ class JobTimerTest {
     @Test
     void instancesThatStartTogetherCreateOneTimer() throws Exception {
         var leased = new AtomicReference<Delivery<String>>();
-        Object overtaken = Proxy.newProxyInstance(
-                getClass().getClassLoader(), new Class<?>[] {RaftQueue.class}, (proxy, method, arguments) -> {
+        Object overtaken = Proxies.of(RaftQueue.class, (proxy, method, arguments) -> {
                     Object result = method.invoke(timers, arguments);
                     if (method.getName().equals("find") && result == null) {
                         start("@daily");
@@ -104,10 +104,7 @@ class JobTimerTest {
                     }
                     return result;
                 });
-        var provider = (QueueProvider) Proxy.newProxyInstance(
-                getClass().getClassLoader(),
-                new Class<?>[] {QueueProvider.class},
-                (proxy, method, arguments) -> overtaken);
+        var provider = Proxies.of(QueueProvider.class, (proxy, method, arguments) -> overtaken);
 
         new JobTimer(provider, job, new Schedule("@daily", "UTC"), () -> now, OWNER).renew();
 

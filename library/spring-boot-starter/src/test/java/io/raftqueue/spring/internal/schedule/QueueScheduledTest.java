@@ -1,5 +1,6 @@
 package io.raftqueue.spring.internal.schedule;
 
+import io.raftqueue.simulation.Proxies;
 import static io.raftqueue.spring.Applications.TEMPORARY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -182,15 +183,11 @@ class QueueScheduledTest {
     void aJobHasNoDefaultMaxRunUnlessItIsInterruptedThen(boolean interrupts, Duration maxRun) {
         var options = new AtomicReference<WorkerOptions>();
         RaftNode node = applications.closeLater(RaftNode.temporary());
-        QueueProvider recording = (QueueProvider) Proxy.newProxyInstance(
-                getClass().getClassLoader(), new Class<?>[] {QueueProvider.class}, (provider, call, parameters) -> {
+        QueueProvider recording = Proxies.of(QueueProvider.class, (provider, call, parameters) -> {
                     Object result = call.invoke(node, parameters);
                     return !(result instanceof RaftQueue<?> queue)
                             ? result
-                            : Proxy.newProxyInstance(
-                                    getClass().getClassLoader(),
-                                    new Class<?>[] {RaftQueue.class},
-                                    (proxy, method, arguments) -> {
+                            : Proxies.of(RaftQueue.class, (proxy, method, arguments) -> {
                                         if (method.getName().equals("subscribe")) {
                                             options.set((WorkerOptions) arguments[0]);
                                         }

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.log.disk;
 
+import io.raftqueue.simulation.TestFiles;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -44,12 +45,6 @@ class WindowsRulesTest {
         return disk;
     }
 
-    private List<String> filesOnDisk() throws IOException {
-        try (Stream<Path> files = Files.list(real)) {
-            return files.map(file -> file.getFileName().toString()).toList();
-        }
-    }
-
     /** Holds the file until the operation has been refused a few times. */
     private void whileHeld(String name, Callable<?> operation) throws Exception {
         int before = rules.refusals();
@@ -71,12 +66,12 @@ class WindowsRulesTest {
             disk.delete("old");
             assertThat(disk.list()).containsExactly("LOCK");
             disk.open("old").close(); // a reader that was late
-            assertThat(filesOnDisk()).contains("old");
+            assertThat(TestFiles.names(real)).contains("old");
 
             rules.hold(name -> false);
             disk.checkFilesInUse(name -> true);
 
-            assertThat(filesOnDisk()).containsExactly("LOCK");
+            assertThat(TestFiles.names(real)).containsExactly("LOCK");
         }
     }
 
@@ -90,11 +85,11 @@ class WindowsRulesTest {
         try (NioDirectory disk = NioDirectory.open(real)) {
             assertThat(disk.list()).containsExactly("LOCK", "kept");
             disk.checkFilesInUse(name -> true);
-            assertThat(filesOnDisk()).as("only the holder of the lock deletes").contains("old");
+            assertThat(TestFiles.names(real)).as("only the holder of the lock deletes").contains("old");
 
             assertThat(disk.lock("the test")).isNull();
             disk.sync();
-            assertThat(filesOnDisk()).containsExactlyInAnyOrder("LOCK", "kept");
+            assertThat(TestFiles.names(real)).containsExactlyInAnyOrder("LOCK", "kept");
         }
     }
 
@@ -113,7 +108,7 @@ class WindowsRulesTest {
             disk.sync();
             disk.checkFilesInUse(name -> true);
 
-            assertThat(filesOnDisk()).containsExactlyInAnyOrder("LOCK", "created", "renamed");
+            assertThat(TestFiles.names(real)).containsExactlyInAnyOrder("LOCK", "created", "renamed");
         }
     }
 
@@ -142,7 +137,7 @@ class WindowsRulesTest {
                 assertThat(disk.list()).containsExactly("LOCK", "scanned");
             }
             disk.checkFilesInUse(name -> true);
-            assertThat(filesOnDisk()).containsExactlyInAnyOrder("LOCK", "scanned");
+            assertThat(TestFiles.names(real)).containsExactlyInAnyOrder("LOCK", "scanned");
 
             Files.delete(directory.resolve("scanned"));
             assertThatThrownBy(() -> disk.checkFilesInUse(name -> true)).hasMessageContaining("has deleted");
@@ -195,7 +190,7 @@ class WindowsRulesTest {
                 .start()) {
             queue.send("a");
             queue.node().snapshot().get();
-            rules.hold(filesOnDisk().stream()
+            rules.hold(TestFiles.names(real).stream()
                     .filter(name -> name.endsWith(".snap"))
                     .toList()::contains);
             queue.send("b");
@@ -206,7 +201,7 @@ class WindowsRulesTest {
         try (RaftQueue<String> queue =
                 RaftQueue.builder(String.class).directory(real).standalone().start()) {
             assertThat(List.of(queue.take(), queue.take(), queue.take())).containsExactly("a", "b", "c");
-            assertThat(filesOnDisk()).filteredOn(name -> name.contains(".snap")).hasSize(1);
+            assertThat(TestFiles.names(real)).filteredOn(name -> name.contains(".snap")).hasSize(1);
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.replica.runtime;
 
+import io.raftqueue.simulation.Threads;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -49,8 +50,7 @@ class CloseWhileDiskHangsTest {
     void unblockAndAwaitClose() {
         disk.complete(null);
         await().atMost(Duration.ofSeconds(50))
-                .until(() -> Thread.getAllStackTraces().keySet().stream()
-                        .noneMatch(thread -> thread.getName().startsWith("raftqueue-close-hanging")));
+                .until(() -> Threads.named("raftqueue-close-hanging").isEmpty());
     }
 
     /** A backup waits for such a snapshot without a deadline. */

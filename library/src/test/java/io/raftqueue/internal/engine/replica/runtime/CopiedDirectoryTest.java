@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.replica.runtime;
 
+import io.raftqueue.simulation.TestFiles;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -21,14 +22,6 @@ class CopiedDirectoryTest {
     @TempDir
     Path directory;
 
-    private static void copy(Path from, Path to) throws IOException {
-        try (Stream<Path> files = Files.walk(from)) {
-            for (Path file : files.toList()) {
-                Files.copy(file, to.resolve(from.relativize(file).toString()));
-            }
-        }
-    }
-
     @Test
     @Tag("gate")
     void copyIsRejectedAndOriginalKeepsMembership() throws IOException {
@@ -36,7 +29,7 @@ class CopiedDirectoryTest {
             int copied = cluster.follower();
             String id = cluster.replica(copied).id();
             cluster.stop(copied);
-            copy(directory.resolve(id), directory.resolve("copy"));
+            TestFiles.copy(directory.resolve(id), directory.resolve("copy"));
             cluster.start(copied);
             await().until(() -> cluster.replica(copied).status().ready());
             String address = address(cluster, copied, id);

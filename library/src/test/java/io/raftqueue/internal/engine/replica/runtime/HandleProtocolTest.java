@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.replica.runtime;
 
+import io.raftqueue.simulation.Threads;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -46,9 +47,7 @@ class HandleProtocolTest {
     }
 
     private static long raftThreads() {
-        return Thread.getAllStackTraces().keySet().stream()
-                .filter(thread -> thread.getName().startsWith("raftqueue-raft-" + ID))
-                .count();
+        return Threads.named("raftqueue-raft-" + ID).size();
     }
 
     @Test

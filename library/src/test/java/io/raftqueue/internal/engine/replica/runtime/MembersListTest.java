@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.replica.runtime;
 
+import io.raftqueue.simulation.TestFiles;
 import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -39,15 +40,6 @@ class MembersListTest {
         production = ClusterFixture.started(directory.resolve("production"), 3);
     }
 
-    private static void copy(Path from, Path to) throws IOException {
-        Files.createDirectories(to);
-        try (Stream<Path> files = Files.list(from)) {
-            for (Path file : files.toList()) {
-                Files.copy(file, to.resolve(file.getFileName()));
-            }
-        }
-    }
-
     private static Stream<String> addresses(RaftNode node) {
         return node.status().members().stream().map(MemberStatus::raftAddress);
     }
@@ -61,8 +53,8 @@ class MembersListTest {
                 var third = ServerSocketChannel.open()) {
             third.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), production.port(3)))
                     .configureBlocking(false);
-            copy(production.directory(1), staging.directory(1));
-            copy(production.directory(2), staging.directory(2));
+            TestFiles.copy(production.directory(1), staging.directory(1));
+            TestFiles.copy(production.directory(2), staging.directory(2));
 
             for (int start = 0; start < 2; start++) {
                 RaftNode first = staging.start(1);

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.replica.runtime;
 
+import io.raftqueue.TestNodes;
 import io.raftqueue.NodeListener;
 import io.raftqueue.NodeOptions;
 import io.raftqueue.NodeOptions.Begin;
@@ -58,20 +59,10 @@ public final class ReplicasFixture extends ClusterFixture {
     static RunningReplica start(
             String id, Path directory, Begin begin, String raftAddress, List<NodeListener> listeners, Timing timing) {
         return new RunningReplica(
-                new NodeOptions(
-                        id,
+                TestNodes.options(id,
                         directory,
                         begin,
-                        raftAddress,
-                        null,
-                        "",
-                        Duration.ofSeconds(10),
-                        1 << 20,
-                        16 << 20,
-                        0,
-                        true,
-                        false,
-                        listeners),
+                        raftAddress, Duration.ofSeconds(10), true).withListeners(listeners),
                 new TransportChoice(TestTransport.SELECTED, null),
                 timing,
                 HeapBudget.ofThisProcess(),

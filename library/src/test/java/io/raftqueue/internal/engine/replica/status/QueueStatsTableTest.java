@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.replica.status;
 
+import io.raftqueue.internal.model.command.SampleStats;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.engine.replica.status.QueueStatsTable.Changes;
@@ -17,39 +18,19 @@ import org.junit.jupiter.api.Test;
 class QueueStatsTableTest {
     private final QueueStatsTable table = new QueueStatsTable();
 
-    private static ReplicatedQueueStats stats(String name, long depth) {
-        return new ReplicatedQueueStats(
-                name,
-                1,
-                depth,
-                0,
-                1,
-                1,
-                0,
-                0,
-                0,
-                0,
-                0,
-                ReplicatedQueueStats.Deliveries.NONE,
-                ReplicatedQueueStats.Settings.INITIAL,
-                QueueMetadata.NONE,
-                List.of(),
-                TopicStats.NONE);
-    }
-
     @Test
     void idleQueuesAreNotReportedAgain() {
         for (int i = 0; i < 10_000; i++) {
-            table.put(stats("q" + i, 2));
+            table.put(SampleStats.of("q" + i, 2));
         }
         long version = table.changesSince(0).version();
-        table.put(stats("q7", 3));
-        table.put(stats("q7", 4));
+        table.put(SampleStats.of("q7", 3));
+        table.put(SampleStats.of("q7", 4));
         table.remove("q8");
 
         Changes changes = table.changesSince(version);
 
-        assertThat(changes.changed()).containsExactly(stats("q7", 4));
+        assertThat(changes.changed()).containsExactly(SampleStats.of("q7", 4));
         assertThat(changes.deleted()).containsExactly("q8");
         assertThat(table.changesSince(changes.version()))
                 .isEqualTo(new Changes(changes.version(), List.of(), List.of(), false));
@@ -70,7 +51,7 @@ class QueueStatsTableTest {
                 table.remove(name);
                 expected.remove(name);
             } else {
-                var stats = stats(name, random.nextInt(100));
+                var stats = SampleStats.of(name, random.nextInt(100));
                 assertThat(table.put(stats)).isSameAs(expected.put(name, stats));
             }
             for (int reader = 0; reader < periods.length; reader++) {

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.replica.status;
 
+import io.raftqueue.simulation.Proxies;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.engine.queue.QueueState;
@@ -17,10 +18,7 @@ class StateHashesTest {
     private long clock;
 
     /** Only the state and the clock are used for a small state. */
-    private final StatusSource source = (StatusSource) Proxy.newProxyInstance(
-            getClass().getClassLoader(),
-            new Class<?>[] {StatusSource.class},
-            (proxy, method, arguments) -> method.getName().equals("state") ? state : (Object) clock);
+    private final StatusSource source = Proxies.of(StatusSource.class, (proxy, method, arguments) -> method.getName().equals("state") ? state : (Object) clock);
 
     @Test
     void stallDuringAHashDoesNotPostponeTheNextForLong() {

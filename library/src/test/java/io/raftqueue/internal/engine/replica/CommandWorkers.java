@@ -1,0 +1,83 @@
+package io.raftqueue.internal.engine.replica;
+
+import io.raftqueue.internal.model.command.Command;
+import io.raftqueue.internal.model.command.MessageBody;
+import io.raftqueue.internal.model.command.MessageCodec;
+import io.raftqueue.internal.model.command.Result;
+import io.raftqueue.internal.model.command.StoredMessage;
+import io.raftqueue.internal.model.command.StoredState;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+
+/** Workers that submit plain commands, and keep track of those that have no result yet. */
+abstract class CommandWorkers implements SimulatedWorkers {
+    private static final long TIMEOUT_NANOS = 120_000 * SimulatedNodes.MILLI;
+
+    record Call(SimulatedMember at, Command command, CompletableFuture<Result> result) {}
+
+    final SimulatedNodes nodes;
+    final List<Call> calls = new ArrayList<>();
+
+    CommandWorkers(SimulatedNodes nodes) {
+        this.nodes = nodes;
+    }
+
+    final void submit(SimulatedMember at, Command command) {
+        var call = new Call(at, command, new CompletableFuture<>());
+        nodes.log(() -> "a worker at " + at.name + " asks for " + describe(command));
+        calls.add(call);
+        at.submit(command, call.result(), TIMEOUT_NANOS);
+    }
+
+    /** Returns what the trace of a schedule says about the command. */
+    String describe(Command command) {
+        return command.toString();
+    }
+
+    /** Adds the event to those that the schedules have reached, if it happened. */
+    static <E> boolean note(Set<E> seen, E event, boolean happened) {
+        if (happened) {
+            seen.add(event);
+        }
+        return happened;
+    }
+
+    static boolean isDown(SimulatedMember at) {
+        return !SimulatedNodes.isRunning(at) || at.isOff();
+    }
+
+    /** The member may have restarted, compacted its log or installed a snapshot since it stored the bodies. */
+    final void checkBodies(SimulatedMember at, String queue, Set<StoredState> states) {
+        if (isDown(at)) {
+            return;
+        }
+        for (StoredMessage message : at.core.state().messages(queue, states, 0, Integer.MAX_VALUE)) {
+            if (!readsCommittedBody(at, message.bodyQueue(), message.body())) {
+                nodes.reportViolation("body: " + at.name + " cannot read " + message + " of " + queue);
+            }
+        }
+    }
+
+    final boolean readsCommittedBody(SimulatedMember at, long bodyQueue, long number) {
+        byte[] body = at.core.log.body(bodyQueue, number);
+        return body != null && MessageCodec.decode(body).equals(nodes.committed.invariants.body(bodyQueue, number));
+    }
+
+    @Override
+    public void processResults() {
+        calls.removeIf(call -> call.result().isDone());
+    }
+
+    @Override
+    public void abandonCalls(SimulatedMember gone) {
+        calls.removeIf(call -> call.at() == gone);
+    }
+
+    @Override
+    public boolean answered(List<SimulatedMember> activeMembers) {
+        calls.removeIf(call -> !activeMembers.contains(call.at()));
+        return calls.isEmpty();
+    }
+}
