@@ -1,5 +1,7 @@
 package io.raftqueue.codec;
 
+import io.raftqueue.internal.engine.replica.LoggedLines;
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Logger;
@@ -32,27 +34,12 @@ import org.slf4j.LoggerFactory;
 @SuppressWarnings("UnusedVariable") // payloads as applications write them
 class ApplicationPayloadsTest {
     private final ObjectMapper mapper = new ObjectMapper();
-    private final Logger logger = (Logger) LoggerFactory.getLogger(JsonCodec.class);
-    private final ListAppender<ILoggingEvent> log = new ListAppender<>();
 
-    @BeforeEach
-    void listen() {
-        log.start();
-        logger.addAppender(log);
-    }
-
-    @AfterEach
-    void stopListening() {
-        logger.detachAppender(log);
-    }
+    @AutoClose
+    private final LoggedLines log = new LoggedLines(JsonCodec.class);
 
     private List<String> warnings() {
-        synchronized (log) {
-            return log.list.stream()
-                    .map(ILoggingEvent::getFormattedMessage)
-                    .filter(line -> line.contains(getClass().getName()))
-                    .toList();
-        }
+        return log.messages().stream().filter(line -> line.contains(getClass().getName())).toList();
     }
 
     private <T> T roundTrip(Class<T> type, T value) throws IOException {

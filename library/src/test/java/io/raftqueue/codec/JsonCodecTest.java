@@ -1,5 +1,7 @@
 package io.raftqueue.codec;
 
+import io.raftqueue.internal.engine.replica.LoggedLines;
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
@@ -107,7 +109,8 @@ class JsonCodecTest {
         }
     }
 
-    private final ListAppender<ILoggingEvent> log = new ListAppender<>();
+    @AutoClose
+    private final LoggedLines log = new LoggedLines(JsonCodec.class);
 
     @JsonDeserialize(using = OnlySent.Nobody.class)
     record OnlySent(String id) {
@@ -117,23 +120,6 @@ class JsonCodecTest {
                 throw new AssertionError("nobody reads it yet");
             }
         }
-    }
-
-    private final Logger logger = (Logger) LoggerFactory.getLogger(JsonCodec.class);
-
-    @BeforeEach
-    void listen() {
-        log.start();
-        logger.addAppender(log);
-    }
-
-    @AfterEach
-    void stopListening() {
-        logger.detachAppender(log);
-    }
-
-    private List<String> logged() {
-        return log.list.stream().map(ILoggingEvent::getFormattedMessage).toList();
     }
 
     private static <T> String json(PayloadCodec<T> codec, T value) throws Exception {
@@ -148,7 +134,7 @@ class JsonCodecTest {
     @Test
     void allPropertiesOfTheRuntimeClassAreSent() throws Exception {
         assertThat(json(JsonCodec.of(Order.class), new Express())).isEqualTo("{\"id\":\"A-1\",\"hours\":24}");
-        assertThat(logged()).singleElement().asString().contains("Express", "hours is lost");
+        assertThat(log.messages()).singleElement().asString().contains("Express", "hours is lost");
         assertThat(json(JsonCodec.of(Event.class), new Placed("A-1", 990))).contains("\"cents\":990");
         assertThat(roundTrip(JsonCodec.of(Shape.class), new Circle(3))).isEqualTo(new Circle(3));
     }
@@ -158,8 +144,8 @@ class JsonCodecTest {
         JsonCodec<DataClass> codec = JsonCodec.of(DataClass.class);
         assertThat(json(codec, new DataClass("A-1", 0))).isEqualTo("{\"id\":\"A-1\"}");
         json(codec, new DataClass("A-2", 0));
-        assertThat(logged()).hasSize(1);
-        assertThat(logged().get(0)).contains("DataClass are sent, but a queue of", "cannot read them back: ");
+        assertThat(log.messages()).hasSize(1);
+        assertThat(log.messages().get(0)).contains("DataClass are sent, but a queue of", "cannot read them back: ");
     }
 
     @Test
@@ -173,11 +159,11 @@ class JsonCodecTest {
         JsonCodec<Order> strict = JsonCodec.of(Order.class, new ObjectMapper());
         assertThat(roundTrip(strict, new Express()).id).isEqualTo("A-1");
         assertThat(json(JsonCodec.of(Order.class), new Broken())).isEqualTo("{\"id\":\"A-1\"}");
-        assertThat(logged())
+        assertThat(log.messages())
                 .hasSize(4)
                 .filteredOn(line -> line.contains("with the properties of"))
                 .hasSize(2);
-        assertThat(logged().get(1)).contains("hours is lost");
+        assertThat(log.messages().get(1)).contains("hours is lost");
     }
 
     private static String decodeText(String text, String contentType) throws Exception {
@@ -215,17 +201,17 @@ class JsonCodecTest {
             account.orders = new ArrayList<>(Collections.nCopies(i / 100, new Order()));
             json(codec, account);
         }
-        assertThat(logged()).isEmpty();
+        assertThat(log.messages()).isEmpty();
         account.isActive = false;
         json(codec, account);
-        assertThat(logged()).singleElement().asString().contains("isActive changes");
+        assertThat(log.messages()).singleElement().asString().contains("isActive changes");
         account.orders.set(1, new Express());
         json(codec, account);
-        assertThat(logged()).hasSize(2).last().asString().contains("orders[].hours is lost");
+        assertThat(log.messages()).hasSize(2).last().asString().contains("orders[].hours is lost");
         for (int i = 0; i < 300; i++) {
             json(codec, account);
         }
-        assertThat(logged()).hasSize(2);
+        assertThat(log.messages()).hasSize(2);
     }
 
     @Test
@@ -239,12 +225,12 @@ class JsonCodecTest {
         }
         account.isActive = false;
         json(codec, account);
-        assertThat(logged()).singleElement().asString().contains("isActive changes");
+        assertThat(log.messages()).singleElement().asString().contains("isActive changes");
         account.orders = List.of(new Express());
         for (int i = 0; i < 31; i++) {
             json(codec, account);
         }
-        assertThat(logged()).hasSize(2).last().asString().contains("orders[].hours is lost");
+        assertThat(log.messages()).hasSize(2).last().asString().contains("orders[].hours is lost");
     }
 
     record Counted(int number, boolean constant, Map<String, String> labels) {

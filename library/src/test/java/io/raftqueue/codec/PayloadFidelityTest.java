@@ -1,5 +1,6 @@
 package io.raftqueue.codec;
 
+import io.raftqueue.internal.engine.replica.LoggedLines;
 import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -49,8 +50,9 @@ class PayloadFidelityTest {
 
     private final TimeZone originalZone = TimeZone.getDefault();
     private final ClassLoader originalLoader = Thread.currentThread().getContextClassLoader();
-    private final Logger logger = (Logger) LoggerFactory.getLogger(JsonCodec.class);
-    private final ListAppender<ILoggingEvent> log = new ListAppender<>();
+
+    @AutoClose
+    private final LoggedLines log = new LoggedLines(JsonCodec.class);
 
     enum Route {
         PAYLOAD,
@@ -63,15 +65,8 @@ class PayloadFidelityTest {
         node = RaftNode.temporary();
     }
 
-    @BeforeEach
-    void listen() {
-        log.start();
-        logger.addAppender(log);
-    }
-
     @AfterEach
     void restore() {
-        logger.detachAppender(log);
         Thread.currentThread().setContextClassLoader(originalLoader);
         TimeZone.setDefault(originalZone);
     }
@@ -118,7 +113,7 @@ class PayloadFidelityTest {
         assertAll(PayloadSamples.all().stream().map(sample -> () -> {
             var type = (Class<Object>) (route == Route.PAYLOAD ? sample.value().getClass() : String.class);
             RaftQueue<Object> queue = node.queue(name, ownMapper ? JsonCodec.of(type, mapper) : JsonCodec.of(type));
-            log.list.clear();
+            log.drain();
             if (sample.fate() == Fate.REFUSED) {
                 assertThatThrownBy(() -> send(queue, route, sample.value()))
                         .isInstanceOf(CodecException.class)
@@ -128,7 +123,7 @@ class PayloadFidelityTest {
             }
             Supplier<?> receive = send(queue, route, sample.value());
             List<String> warnings =
-                    log.list.stream().map(ILoggingEvent::getFormattedMessage).toList();
+                    log.messages();
             assertFate(sample, receive);
             if (sample.fate() == Fate.EQUAL) {
                 assertThat(warnings).as(sample.name()).isEmpty();
@@ -202,11 +197,10 @@ class PayloadFidelityTest {
         useNewCodecs();
         var page = new Page<>(List.of(5L, Path.of("/var"), new PayloadSamples.Mail()));
         JsonCodec.of(Object.class).encode(Map.of("page", page));
-        assertThat(log.list).isEmpty();
+        assertThat(log.messages()).isEmpty();
         JsonCodec.of(Object.class).encode(new Page<>(List.of(new PayloadSamples.Anything(5L))));
         JsonCodec.of(Page.class).encode(page);
-        assertThat(log.list)
-                .map(ILoggingEvent::getFormattedMessage)
+        assertThat(log.messages())
                 .satisfiesExactly(
                         result -> assertThat(result).contains("content[].content arrives as java.lang.Integer"),
                         raw -> assertThat(raw).contains("content[] arrives as java.util.LinkedHashMap"));

@@ -1,5 +1,8 @@
 package io.raftqueue.http;
 
+import io.raftqueue.simulation.Resources;
+import org.junit.jupiter.api.AutoClose;
+import static io.raftqueue.http.RawHttp.assertStatus;
 import io.raftqueue.simulation.Proxies;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -111,7 +114,10 @@ class AccessTest {
             "admin   GET     /backup",
             "client  POST    /client"); // each command in it needs its own role
 
-    private final RaftNode node = RaftNode.temporary();
+    @AutoClose
+    private final Resources resources = new Resources();
+
+    private final RaftNode node = resources.add(RaftNode.temporary());
     private final RaftQueue<String> orders = node.queue("orders", PayloadCodec.string());
     private Path file;
     private HttpAdapter http;
@@ -123,18 +129,12 @@ class AccessTest {
         Files.createFile(file);
     }
 
-    @AfterEach
-    void close() {
-        http.close();
-        node.close();
-    }
-
     private String token(String name, String... words) throws IOException {
         return AccessFile.addToken(file, name, List.of(words));
     }
 
     private void serve() {
-        http = HttpAdapter.builder(node).address("localhost:0").access(file).start();
+        http = resources.add(HttpAdapter.builder(node).address("localhost:0").access(file).start());
     }
 
     private RawHttp.RawResponse request(String token, String line, String body, String... headers) throws IOException {
@@ -198,7 +198,7 @@ class AccessTest {
         String shop = token("shop", "send", "orders*");
         serve();
         RawHttp.RawResponse none = request(null, "POST /queues/orders/messages", "hello");
-        assertThat(none.status()).isEqualTo(401);
+        assertStatus(401, none);
         assertThat(none.head())
                 .anyMatch(line -> line.toLowerCase(Locale.ROOT).startsWith("www-authenticate: basic"))
                 .anyMatch(line -> line.toLowerCase(Locale.ROOT).startsWith("www-authenticate: bearer"));
@@ -206,12 +206,11 @@ class AccessTest {
         assertThat(request("rq_wrong", "POST /queues/orders/messages", "hello").text())
                 .contains("this token is not in the access file");
         RawHttp.RawResponse other = request(shop, "POST /queues/mails/messages", "hello");
-        assertThat(other.status()).isEqualTo(403);
+        assertStatus(403, other);
         assertThat(other.text())
                 .contains("needs role send for queue \\\"mails\\\", and client shop has only: send orders*");
         assertThat(orders.size()).isZero();
-        assertThat(request(shop, "POST /queues/orders/messages", "hello").status())
-                .isEqualTo(201);
+        assertStatus(201, request(shop, "POST /queues/orders/messages", "hello"));
     }
 
     /** Basic authentication, as {@code curl -u} and browsers send it. */
@@ -221,9 +220,7 @@ class AccessTest {
         serve();
         for (String login : List.of("shop:" + shop, "anybody:" + shop, ":" + shop, shop + ":", shop)) {
             String basic = Base64.getEncoder().encodeToString(login.getBytes(StandardCharsets.UTF_8));
-            assertThat(request(null, "POST /send", "{}", "authorization: basic " + basic)
-                            .status())
-                    .isEqualTo(201);
+            assertStatus(201, request(null, "POST /send", "{}", "authorization: basic " + basic));
         }
         assertThat(request(null, "POST /send", "{}", "Authorization: Basic ?").text())
                 .contains("neither Bearer, nor Basic");
@@ -248,10 +245,8 @@ class AccessTest {
         String[] browser = {"Host: queue1.internal:3000", "User-Agent: Mozilla/5.0", "Accept-Language: de"};
         assertThat(request(ops, "GET /", null, browser).text())
                 .contains("curl -H \"Authorization: Bearer $TOKEN\" -X GET http://" + http.address() + "/stats");
-        assertThat(request(ops, "GET /recieve", null, browser).status()).isEqualTo(403);
-        assertThat(request(ops, "GET /stats", null, "Sec-Fetch-Site: cross-site")
-                        .status())
-                .isEqualTo(403);
+        assertStatus(403, request(ops, "GET /recieve", null, browser));
+        assertStatus(403, request(ops, "GET /stats", null, "Sec-Fetch-Site: cross-site"));
     }
 
     /** nginx rewrites Host by default, so the browser's Sec-Fetch-Site takes precedence. */
@@ -260,11 +255,9 @@ class AccessTest {
         String ops = token("ops", "admin");
         serve();
         String origin = "Origin: https://queue.example";
-        assertThat(request(ops, "PUT /queues/mails", "{}", origin, "Sec-Fetch-Site: same-origin")
-                        .status())
-                .isEqualTo(201);
+        assertStatus(201, request(ops, "PUT /queues/mails", "{}", origin, "Sec-Fetch-Site: same-origin"));
         RawHttp.RawResponse unknown = request(ops, "PUT /queues/mails", "{}", origin);
-        assertThat(unknown.status()).isEqualTo(403);
+        assertStatus(403, unknown);
         assertThat(unknown.text()).contains("the proxy in front of this server must forward the Host header");
     }
 
@@ -280,23 +273,23 @@ class AccessTest {
         assertThat(request(worker, "GET /overview?recent=true", null).text())
                 .contains("\"name\":\"orders\"", "\"sent\":1", "\"commits\":0,", "\"recent\":[]")
                 .doesNotContain("secret", "\"members\"");
-        assertThat(request(worker, "GET /metrics", null).status()).isEqualTo(403);
+        assertStatus(403, request(worker, "GET /metrics", null));
 
         String receipt = orders.leaseAsync(Duration.ZERO).join().receipt();
         String ack = "POST /queues/orders/deliveries/" + receipt + "/ack";
         String sends = "{\"sends\":[{\"queue\":\"secret\",\"payload\":1}]}";
-        assertThat(request(worker, ack, sends).status()).isEqualTo(403);
+        assertStatus(403, request(worker, ack, sends));
         assertThat(node.queue("secret", PayloadCodec.string()).size()).isEqualTo(1);
-        assertThat(request(worker, ack, "").status()).isEqualTo(204);
+        assertStatus(204, request(worker, ack, ""));
     }
 
     @Test
     void rateLimitedClientGetsRetryAfter() throws IOException {
         String shop = token("shop", "send", "rate=2/m");
         serve();
-        assertThat(request(shop, "POST /send", "{}").status()).isEqualTo(201);
+        assertStatus(201, request(shop, "POST /send", "{}"));
         RawHttp.RawResponse limited = request(shop, "POST /send", "{}");
-        assertThat(limited.status()).isEqualTo(429);
+        assertStatus(429, limited);
         assertThat(Integer.parseInt(limited.header("Retry-After"))).isBetween(25, 30);
         assertThat(request(shop, "GET /livez", null).status())
                 .as("a probe with a token")
@@ -320,7 +313,7 @@ class AccessTest {
             String before = Files.readString(file);
             Files.writeString(file, before.replaceFirst("worker", "# worker"));
             RawHttp.RawResponse revoked = waiting.get();
-            assertThat(revoked.status()).isEqualTo(401);
+            assertStatus(401, revoked);
             assertThat(revoked.text()).contains("revoked");
             assertThat(staying).isNotDone();
             orders.send("for the other");
@@ -343,7 +336,7 @@ class AccessTest {
                     }
                     return method.invoke(node, arguments);
                 });
-        http = HttpAdapter.builder(slow).address("localhost:0").access(file).start();
+        http = resources.add(HttpAdapter.builder(slow).address("localhost:0").access(file).start());
         var backup = CompletableFuture.supplyAsync(() -> {
             try {
                 return request(ops, "GET /backup", null);
@@ -355,7 +348,7 @@ class AccessTest {
             await().until(() -> http.inFlightCount() == 1);
             Files.writeString(file, "# nobody\n");
             RawHttp.RawResponse revoked = backup.get(20, TimeUnit.SECONDS);
-            assertThat(revoked.status()).isEqualTo(401);
+            assertStatus(401, revoked);
             assertThat(revoked.text()).contains("revoked");
         } finally {
             snapshot.countDown();
@@ -387,12 +380,8 @@ class AccessTest {
         orders.send("a payload");
         orders.lease().reject("invalid card");
         try (var audit = new LoggedLines("io.raftqueue.audit")) {
-            assertThat(request(ops, "POST /queues/orders/dead/1/requeue", "card 4111")
-                            .status())
-                    .isEqualTo(200);
-            assertThat(request(ops, "POST /queues/orders/messages/1/release", null)
-                            .status())
-                    .isEqualTo(204);
+            assertStatus(200, request(ops, "POST /queues/orders/dead/1/requeue", "card 4111"));
+            assertStatus(204, request(ops, "POST /queues/orders/messages/1/release", null));
 
             assertThat(audit.drain())
                     .containsExactly(
@@ -409,20 +398,12 @@ class AccessTest {
         serve();
         orders.send("a payload");
         try (var audit = new LoggedLines("io.raftqueue.audit")) {
-            assertThat(request(ops, "PUT /queues/orders", "{\"maxMessages\":\n9}")
-                            .status())
-                    .isEqualTo(204);
-            assertThat(request(ops, "DELETE /queues/orders/messages?timeout=5s", null)
-                            .status())
-                    .isEqualTo(200);
-            assertThat(request(ops, "DELETE /queues/none", null).status()).isEqualTo(404);
-            assertThat(request(shop, "POST /queues/orders/messages", "another payload")
-                            .status())
-                    .isEqualTo(201);
+            assertStatus(204, request(ops, "PUT /queues/orders", "{\"maxMessages\":\n9}"));
+            assertStatus(200, request(ops, "DELETE /queues/orders/messages?timeout=5s", null));
+            assertStatus(404, request(ops, "DELETE /queues/none", null));
+            assertStatus(201, request(shop, "POST /queues/orders/messages", "another payload"));
             for (int i = 0; i < 3; i++) {
-                assertThat(request(shop, "DELETE /queues/orders?note=a+payload", null)
-                                .status())
-                        .isEqualTo(403);
+                assertStatus(403, request(shop, "DELETE /queues/orders?note=a+payload", null));
             }
             Files.writeString(file, "node04 refused\n");
             var lines = new ArrayList<String>();

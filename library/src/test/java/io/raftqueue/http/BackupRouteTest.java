@@ -1,5 +1,7 @@
 package io.raftqueue.http;
 
+import io.raftqueue.simulation.Resources;
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -24,17 +26,14 @@ import org.junit.jupiter.api.Timeout;
 /** Streams a backup that is larger than the socket buffers between server and client. */
 @Timeout(60)
 class BackupRouteTest {
-    private final RaftNode node = RaftNode.temporary();
-    private final HttpAdapter http = serve(node).start();
+    @AutoClose
+    private final Resources resources = new Resources();
+
+    private final RaftNode node = resources.add(RaftNode.temporary());
+    private final HttpAdapter http = resources.add(serve(node).start());
 
     HttpAdapterBuilder serve(RaftNode node) {
         return HttpAdapter.builder(node).address("localhost:0");
-    }
-
-    @AfterEach
-    void close() {
-        http.close();
-        node.close();
     }
 
     private void send(int count) throws InterruptedException {

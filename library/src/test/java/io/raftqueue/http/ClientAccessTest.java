@@ -1,5 +1,7 @@
 package io.raftqueue.http;
 
+import io.raftqueue.simulation.Resources;
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -25,7 +27,10 @@ import org.junit.jupiter.api.io.TempDir;
 /** The Java client is limited to the roles of its token, and forbidden calls fail immediately, even blocking ones. */
 @Timeout(60)
 class ClientAccessTest {
-    private final RaftNode node = RaftNode.temporary();
+    @AutoClose
+    private final Resources resources = new Resources();
+
+    private final RaftNode node = resources.add(RaftNode.temporary());
     private Path file;
     private HttpAdapter http;
 
@@ -33,12 +38,6 @@ class ClientAccessTest {
     void start(@TempDir Path directory) throws IOException, InterruptedException {
         node.awaitReady(Duration.ofSeconds(30));
         file = Files.createFile(directory.resolve("access.txt"));
-    }
-
-    @AfterEach
-    void close() {
-        http.close();
-        node.close();
     }
 
     private RaftQueueClient client(String token) {
@@ -49,7 +48,7 @@ class ClientAccessTest {
     void eachRoleAllowsOnlyItsOperations() throws Exception {
         String sends = AccessFile.addToken(file, "shop", List.of("send", "orders"));
         String receives = AccessFile.addToken(file, "worker", List.of("receive", "orders"));
-        http = HttpAdapter.builder(node).address("localhost:0").access(file).start();
+        http = resources.add(HttpAdapter.builder(node).address("localhost:0").access(file).start());
         try (RaftQueueClient shop = client(sends);
                 RaftQueueClient worker = client(receives);
                 RaftQueueClient unauthenticated = client("rq_of_another_cluster")) {

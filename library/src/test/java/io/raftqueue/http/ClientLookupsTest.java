@@ -1,5 +1,6 @@
 package io.raftqueue.http;
 
+import static io.raftqueue.http.RawHttp.assertStatus;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.Delivery;
@@ -84,13 +85,9 @@ class ClientLookupsTest {
                 .get(0);
         requestWithoutReading("/queues/large/messages");
 
-        assertThat(post(first("small")).status()).isEqualTo(200);
-        assertThat(post(new ClientRequest.Select("small", new Selection.Named("n")))
-                        .status())
-                .isEqualTo(200);
-        assertThat(post(new ClientRequest.Read("large", large.id(), large.bodyQueue(), large.body()))
-                        .status())
-                .isEqualTo(429);
+        assertStatus(200, post(first("small")));
+        assertStatus(200, post(new ClientRequest.Select("small", new Selection.Named("n"))));
+        assertStatus(429, post(new ClientRequest.Read("large", large.id(), large.bodyQueue(), large.body())));
     }
 
     @ParameterizedTest
@@ -106,8 +103,7 @@ class ClientLookupsTest {
 
         small.send(payload);
         String lease = "POST /queues/small/lease?max=" + max + " HTTP/1.1";
-        assertThat(RawHttp.once(http.address(), lease, List.of(), new byte[0]).status())
-                .isEqualTo(200);
+        assertStatus(200, RawHttp.once(http.address(), lease, List.of(), new byte[0]));
 
         small.send(payload);
         var take = new Command.Take("small", max, 4 << 20, true);

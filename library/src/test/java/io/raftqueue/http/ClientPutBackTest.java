@@ -1,5 +1,7 @@
 package io.raftqueue.http;
 
+import io.raftqueue.simulation.Resources;
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.Message;
@@ -41,7 +43,9 @@ class ClientPutBackTest {
     @TempDir
     Path directory;
 
-    private final Deque<AutoCloseable> open = new ArrayDeque<>();
+    @AutoClose
+    private final Resources resources = new Resources();
+
     private final String firstAddress = "localhost:" + FreePorts.one();
     private String token;
     private long session;
@@ -51,28 +55,16 @@ class ClientPutBackTest {
         token = AccessFile.addToken(directory.resolve("access.txt"), "worker", List.of("receive", "orders"));
     }
 
-    @AfterEach
-    void closeAll() throws Exception {
-        while (!open.isEmpty()) {
-            open.pop().close();
-        }
-    }
-
-    private <T extends AutoCloseable> T opened(T resource) {
-        open.push(resource);
-        return resource;
-    }
-
     private RaftNodeBuilder builder(String id, String address) {
         return RaftNode.builder().id(id).directory(directory.resolve(id)).raftAddress(address);
     }
 
     private RaftNode first() {
-        return opened(builder("n1", firstAddress).bootstrap().start());
+        return resources.add(builder("n1", firstAddress).bootstrap().start());
     }
 
     private HttpAdapter serve(RaftNode node) {
-        return opened(HttpAdapter.builder(node)
+        return resources.add(HttpAdapter.builder(node)
                 .address("localhost:0")
                 .access(directory.resolve("access.txt"))
                 .start());
@@ -83,7 +75,7 @@ class ClientPutBackTest {
     }
 
     private TakenMessages<String> take(HttpAdapter server) {
-        RaftQueueClient client = opened(RaftQueueClient.builder()
+        RaftQueueClient client = resources.add(RaftQueueClient.builder()
                 .to(server.address())
                 .token(token)
                 .timeout(WAIT)
@@ -120,8 +112,8 @@ class ClientPutBackTest {
     @Test
     void messageAboveALoweredLimitIsReturned() throws Exception {
         orders(first()).sendAll(List.of("x".repeat(200_000), "small"));
-        closeAll();
-        RaftNode node = opened(
+        resources.close();
+        RaftNode node = resources.add(
                 builder("n1", firstAddress).bootstrap().maxMessageBytes(100_000).start());
 
         take(serve(node)).putBack().get(WAIT.toSeconds(), TimeUnit.SECONDS);
@@ -133,7 +125,7 @@ class ClientPutBackTest {
     void everyNodeRejectsForgeriesAndAcceptsTheOriginal() throws Exception {
         RaftNode leader = first();
         String address = "localhost:" + FreePorts.one();
-        RaftNode follower = opened(builder("n2", address).awaitJoin().start());
+        RaftNode follower = resources.add(builder("n2", address).awaitJoin().start());
         List<HttpAdapter> servers = List.of(serve(leader), serve(follower));
         leader.join("n2", address, WAIT).join();
         orders(leader).sendAll(List.of("acknowledged", "taken"));
@@ -167,7 +159,7 @@ class ClientPutBackTest {
         RaftNode before = first();
         orders(before).send("taken");
         Message<String> taken = take(serve(before)).messages().get(0);
-        closeAll();
+        resources.close();
         RaftNode node = first();
         HttpAdapter server = serve(node);
         node.awaitReady(WAIT);

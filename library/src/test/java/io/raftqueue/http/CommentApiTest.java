@@ -1,5 +1,6 @@
 package io.raftqueue.http;
 
+import static io.raftqueue.http.RawHttp.assertStatus;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -54,13 +55,13 @@ class CommentApiTest {
     @Test
     void readmeExamplesWork() throws IOException {
         var sent = send(SAMPLE);
-        assertThat(sent.status()).isEqualTo(201);
+        assertStatus(201, sent);
         assertThat(sent.body()).isEmpty();
         assertThat(sent.header("Content-Length")).isEqualTo("0");
         assertThat(sent.header("Message-Id")).isEqualTo("1");
 
         var received = get("/recieve");
-        assertThat(received.status()).isEqualTo(200);
+        assertStatus(200, received);
         assertThat(received.text())
                 .isEqualTo("{\"Data\":{\"timestamp\":\"2022-05-15T17:19:09Z\",\"author\":\"John Doe\","
                         + "\"content\":\"This is a sample comment.\"}}\n");
@@ -69,7 +70,7 @@ class CommentApiTest {
         assertThat(received.header("Message-Id")).isEqualTo("1");
 
         var empty = get("/recieve");
-        assertThat(empty.status()).isEqualTo(200);
+        assertStatus(200, empty);
         assertThat(empty.text()).isEqualTo("{\"Data\":{}}\n");
         assertThat(empty.header("Content-Type")).isEqualTo("application/json");
         assertThat(empty.header("Cache-Control")).isEqualTo("no-store");
@@ -88,7 +89,7 @@ class CommentApiTest {
 
     @Test
     void messageIdDistinguishesEmptyCommentFromEmptyQueue() throws IOException {
-        assertThat(send("{}").status()).isEqualTo(201);
+        assertStatus(201, send("{}"));
 
         var received = get("/recieve");
         assertThat(received.text()).isEqualTo("{\"Data\":{}}\n");
@@ -113,7 +114,7 @@ class CommentApiTest {
         {"content":"\\ud83d"}                        | {"content":"\ufffd"}
         """)
     void commentIsNormalized(String body, String data) throws IOException {
-        assertThat(send(body).status()).isEqualTo(201);
+        assertStatus(201, send(body));
 
         assertThat(get("/recieve").text()).isEqualTo("{\"Data\":" + data + "}\n");
     }
@@ -128,7 +129,7 @@ class CommentApiTest {
                 }
             }
             String json = Json.quote(text.toString());
-            assertThat(send("{\"content\":" + json + "}").status()).isEqualTo(201);
+            assertStatus(201, send("{\"content\":" + json + "}"));
 
             assertThat(get("/recieve").text())
                     .isEqualTo("{\"Data\":{" + (text.isEmpty() ? "" : "\"content\":" + json) + "}}\n");
@@ -152,7 +153,7 @@ class CommentApiTest {
         "0000-02-29T00:00:00Z,0000-02-29T00:00:00Z"
     })
     void timestampsAreNormalizedLikeGo(String sent, String kept) throws IOException {
-        assertThat(send("{\"timestamp\":\"" + sent + "\"}").status()).isEqualTo(201);
+        assertStatus(201, send("{\"timestamp\":\"" + sent + "\"}"));
 
         assertThat(get("/recieve").text()).isEqualTo("{\"Data\":{\"timestamp\":\"" + kept + "\"}}\n");
     }
@@ -188,7 +189,7 @@ class CommentApiTest {
     void invalidTimestampIsRejected(String timestamp) throws IOException {
         var response = send("{\"timestamp\":\"" + timestamp + "\"}");
 
-        assertThat(response.status()).isEqualTo(400);
+        assertStatus(400, response);
         assertThat(response.header("Content-Type")).isEqualTo("application/problem+json");
         assertThat(response.text()).contains("timestamp").endsWith("}\n");
         assertThat(get("/recieve").header("Message-Id")).isNull();
@@ -197,13 +198,11 @@ class CommentApiTest {
     @Test
     void contentTypeAndChunkingAreIgnored() throws IOException {
         for (String type : List.of("application/x-www-form-urlencoded", "text/xml", "application/json")) {
-            assertThat(request("POST /send", List.of("Content-Type: " + type), SAMPLE)
-                            .status())
-                    .isEqualTo(201);
+            assertStatus(201, request("POST /send", List.of("Content-Type: " + type), SAMPLE));
         }
         var chunked = request(
                 "POST /send", List.of("Transfer-Encoding: chunked"), "9\r\n{\"author\"\r\n5\r\n:\"a\"}\r\n0\r\n\r\n");
-        assertThat(chunked.status()).isEqualTo(201);
+        assertStatus(201, chunked);
         assertThat(chunked.header("Message-Id")).isEqualTo("4");
     }
 
@@ -239,7 +238,7 @@ class CommentApiTest {
     void statsAreOneFlatObjectOfStringsWithItsKeysInOrder() throws IOException {
         var stats = get("/stats");
 
-        assertThat(stats.status()).isEqualTo(200);
+        assertStatus(200, stats);
         assertThat(stats.header("Content-Type")).isEqualTo("application/json");
         assertThat(stats.text()).startsWith("{\"").endsWith("\"}\n");
         var keys = new ArrayList<String>();
@@ -254,7 +253,7 @@ class CommentApiTest {
     void rootShowsNodeAndUsage() throws IOException {
         var root = get("/");
 
-        assertThat(root.status()).isEqualTo(200);
+        assertStatus(200, root);
         assertThat(root.header("Content-Type")).startsWith("text/plain");
         assertThat(root.text())
                 .contains(
@@ -268,13 +267,13 @@ class CommentApiTest {
     @Test
     void headIsGetWithoutABodyOnReadsOnly() throws IOException {
         var head = RawHttp.once(http.address(), "HEAD /stats HTTP/1.1", List.of(), null);
-        assertThat(head.status()).isEqualTo(200);
+        assertStatus(200, head);
         assertThat(head.header("Content-Length"))
                 .isEqualTo("" + get("/stats").text().getBytes(StandardCharsets.UTF_8).length);
 
         send(SAMPLE);
         var rejected = RawHttp.once(http.address(), "HEAD /recieve HTTP/1.1", List.of(), null);
-        assertThat(rejected.status()).isEqualTo(405);
+        assertStatus(405, rejected);
         assertThat(rejected.header("Allow")).isEqualTo("GET");
         assertThat(get("/recieve").header("Message-Id")).isEqualTo("1");
     }
@@ -294,7 +293,7 @@ class CommentApiTest {
     void wrongMethodGetsAllowHeader(String line, String allowed) throws IOException {
         var response = request(line, List.of(), "");
 
-        assertThat(response.status()).isEqualTo(405);
+        assertStatus(405, response);
         assertThat(response.header("Allow")).isEqualTo(allowed);
         assertThat(response.header("Content-Type")).isEqualTo("application/problem+json");
     }

@@ -1,5 +1,6 @@
 package io.raftqueue.http;
 
+import static io.raftqueue.http.RawHttp.assertStatus;
 import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -44,7 +45,7 @@ class DeliveryRoutesTest {
 
     private String lease() throws IOException {
         RawHttp.RawResponse response = request("POST /queues/orders/lease?lease=5m", "");
-        assertThat(response.status()).isEqualTo(200);
+        assertStatus(200, response);
         Matcher receipt = RECEIPT.matcher(response.text());
         assertThat(receipt.find()).as(response.text()).isTrue();
         return receipt.group(1);
@@ -59,7 +60,7 @@ class DeliveryRoutesTest {
     void aMessageIsLeasedAndAcknowledged() throws IOException {
         RawHttp.RawResponse leased = request("POST /queues/orders/lease?max=2", "");
         assertThat(leased.text()).contains("\"payload\":\"a\",\"receipt\":\"", "\"deliveryCount\":1},{\"id\":\"2\"");
-        assertThat(request("POST /queues/orders/lease", "").status()).isEqualTo(204);
+        assertStatus(204, request("POST /queues/orders/lease", ""));
         assertThat(request("GET /queues/orders/messages?state=leased", null).text())
                 .contains("\"state\":\"leased\",\"deliveryCount\":1,\"member\":\"node01\",\"leasedUntil\":\"20");
         assertThat(request("DELETE /queues/orders/messages/1", null).text())
@@ -86,8 +87,7 @@ class DeliveryRoutesTest {
 
     @Test
     void poisonMessageIsInspectedAndRequeued() throws IOException {
-        assertThat(request("PUT /queues/orders", "{\"maxDeliveries\":1}").status())
-                .isEqualTo(204);
+        assertStatus(204, request("PUT /queues/orders", "{\"maxDeliveries\":1}"));
         assertThat(settle(lease(), "nack?error=no%20such%20customer")).isEqualTo(204);
         assertThat(request("GET /queues/orders", null).text()).contains("\"depth\":1", "\"dead\":1");
         assertThat(request("GET /queues/orders/messages", null).text()).doesNotContain("\"id\":\"1\"");
@@ -96,14 +96,13 @@ class DeliveryRoutesTest {
         assertThat(request("POST /queues/orders/messages:requeue?id=1", "").text())
                 .isEqualTo("{\"requeued\":1}\n");
         assertThat(settle(lease(), "reject?reason=never")).isEqualTo(204);
-        assertThat(request("DELETE /queues/orders/messages/1", null).status()).isEqualTo(204);
-        assertThat(request("DELETE /queues/orders/messages/1", null).status()).isEqualTo(404);
+        assertStatus(204, request("DELETE /queues/orders/messages/1", null));
+        assertStatus(404, request("DELETE /queues/orders/messages/1", null));
     }
 
     @Test
     void deadLetterIsEditedAndRequeued() throws IOException {
-        assertThat(request("POST /queues/orders/dead/1/requeue", "early").status())
-                .isEqualTo(404);
+        assertStatus(404, request("POST /queues/orders/dead/1/requeue", "early"));
         assertThat(settle(lease(), "reject")).isEqualTo(204);
         assertThat(request("GET /queues/orders/messages?state=dead", null).text())
                 .contains("\"diedAt\":\"20");
@@ -118,23 +117,19 @@ class DeliveryRoutesTest {
     @Test
     void stuckLeaseShowsItsHolderAndIsReleased() throws IOException {
         String receipt = lease();
-        assertThat(request("POST /queues/orders/lease?consumer=a%0Ab", "").status())
-                .isEqualTo(400);
-        assertThat(request("POST /queues/orders/lease?consumer=mailer", "").status())
-                .isEqualTo(200);
+        assertStatus(400, request("POST /queues/orders/lease?consumer=a%0Ab", ""));
+        assertStatus(200, request("POST /queues/orders/lease?consumer=mailer", ""));
         assertThat(request("GET /queues/orders/messages?from=2", null).text()).contains("\"holder\":\"mailer\"");
         assertThat(request("GET /queues/orders/consumers", null).text())
                 .isEqualTo("{\"consumers\":[{\"name\":\"mailer\",\"member\":\"node01\",\"leased\":1,\"firstId\":\"2\"},"
                         + "{\"member\":\"node01\",\"leased\":1,\"firstId\":\"1\"}]}\n");
-        assertThat(request("GET /queues/none/consumers", null).status()).isEqualTo(404);
+        assertStatus(404, request("GET /queues/none/consumers", null));
 
-        assertThat(request("POST /queues/orders/messages/1/release", "").status())
-                .isEqualTo(204);
+        assertStatus(204, request("POST /queues/orders/messages/1/release", ""));
         assertThat(request("POST /queues/orders/messages/1/release", "").status())
                 .as("already ready")
                 .isEqualTo(204);
-        assertThat(request("POST /queues/orders/messages/9/release", "").status())
-                .isEqualTo(404);
+        assertStatus(404, request("POST /queues/orders/messages/9/release", ""));
         assertThat(settle(receipt, "ack")).isEqualTo(409);
     }
 
@@ -154,8 +149,8 @@ class DeliveryRoutesTest {
         assertThat(request(ack, sends.replace("mails", "..")).text()).contains("treat it as a relative path");
         assertThat(request(ack, sends).text()).isEqualTo("{\"ids\":[\"1\"]}\n");
         assertThat(request(ack, sends).text()).isEqualTo("{\"ids\":[\"1\"]}\n");
-        assertThat(request(ack, sends.replace("x", "y")).status()).isEqualTo(422);
-        assertThat(request(ack, "{\"sends\":[{\"payload\":1}]}").status()).isEqualTo(400);
+        assertStatus(422, request(ack, sends.replace("x", "y")));
+        assertStatus(400, request(ack, "{\"sends\":[{\"payload\":1}]}"));
         assertThat(request("POST /queues/mails/receive", "").text()).contains("\"payload\":{\"to\":\"x\"}");
     }
 
@@ -177,9 +172,7 @@ class DeliveryRoutesTest {
                                         + "{\"payload\":{\"a\":1},\"key\":\"B-1\",\"group\":\"c42\"}]}")
                         .text())
                 .isEqualTo("{\"ids\":[\"4\",\"5\",\"4\"]}\n");
-        assertThat(request("POST /queues/orders/messages:batch", "{\"messages\":[{\"payload\":1,\"colour\":2}]}")
-                        .status())
-                .isEqualTo(400);
+        assertStatus(400, request("POST /queues/orders/messages:batch", "{\"messages\":[{\"payload\":1,\"colour\":2}]}"));
         assertThat(lone.queue().size()).isEqualTo(5);
     }
 
@@ -209,7 +202,7 @@ class DeliveryRoutesTest {
                 "POST /queues/orders/messages HTTP/1.1",
                 List.of("Message-Header: source=shop", "Message-Header: trace=7"),
                 "c".getBytes(StandardCharsets.UTF_8));
-        assertThat(sent.status()).isEqualTo(201);
+        assertStatus(201, sent);
         assertThat(lone.queue().browse(3).get(2).headers())
                 .containsEntry("source", "shop")
                 .containsEntry("trace", "7");
@@ -223,13 +216,11 @@ class DeliveryRoutesTest {
         assertThat(settle(lease(), "nack?delay=0s")).isEqualTo(204);
         assertThat(request("POST /queues/orders/receive", "").text()).contains("\"payload\":\"a\"");
 
-        assertThat(request("PUT /queues/orders", "{\"retryDelay\":\"1h\",\"maxRetryDelay\":\"1h\"}")
-                        .status())
-                .isEqualTo(204);
+        assertStatus(204, request("PUT /queues/orders", "{\"retryDelay\":\"1h\",\"maxRetryDelay\":\"1h\"}"));
         for (String action : List.of("nack", "nack?error=no%20such%20customer")) {
             assertThat(settle(lease(), action)).isEqualTo(204);
             lone.replica.advanceTime(Duration.ofMinutes(40));
-            assertThat(request("POST /queues/orders/lease", "").status()).isEqualTo(204);
+            assertStatus(204, request("POST /queues/orders/lease", ""));
             lone.replica.advanceTime(Duration.ofMinutes(20));
         }
     }
@@ -243,10 +234,10 @@ class DeliveryRoutesTest {
 
     @Test
     void pausedQueueDeliversNothing() throws IOException {
-        assertThat(request("PUT /queues/orders", "{\"paused\":true}").status()).isEqualTo(204);
-        assertThat(request("POST /queues/orders/lease", "").status()).isEqualTo(204);
-        assertThat(request("POST /queues/orders/receive", "").status()).isEqualTo(204);
-        assertThat(request("PUT /queues/orders", "{\"paused\":false}").status()).isEqualTo(204);
+        assertStatus(204, request("PUT /queues/orders", "{\"paused\":true}"));
+        assertStatus(204, request("POST /queues/orders/lease", ""));
+        assertStatus(204, request("POST /queues/orders/receive", ""));
+        assertStatus(204, request("PUT /queues/orders", "{\"paused\":false}"));
         assertThat(settle(lease(), "ack")).isEqualTo(204);
     }
 
@@ -281,15 +272,14 @@ class DeliveryRoutesTest {
     })
     void invalidRequestsAreRejected(String line, int status) throws IOException {
         RawHttp.RawResponse response = request(line, line.startsWith("POST") ? "" : null);
-        assertThat(response.status()).as(response.text()).isEqualTo(status);
+        assertStatus(status, response);
         assertThat(response.header("Content-Type")).isEqualTo("application/problem+json");
         assertThat(lone.queue().size()).isEqualTo(2);
     }
 
     @Test
     void aPipelinedLeaseIsARun() throws IOException {
-        assertThat(request("POST /queues/orders/lease?pipelined=yes", "").status())
-                .isEqualTo(400);
+        assertStatus(400, request("POST /queues/orders/lease?pipelined=yes", ""));
         List<String> receipts = RECEIPT.matcher(request("POST /queues/orders/lease?max=2&pipelined=true", "")
                         .text())
                 .results()

@@ -1,5 +1,6 @@
 package io.raftqueue.http;
 
+import static io.raftqueue.http.RawHttp.assertStatus;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -112,9 +113,7 @@ class HttpAdapterTest {
             first.close();
         }
         try (var second = HttpAdapter.builder(node).address(address).start()) {
-            assertThat(RawHttp.once(address, "GET /livez HTTP/1.1", List.of(), null)
-                            .status())
-                    .isEqualTo(200);
+            assertStatus(200, RawHttp.once(address, "GET /livez HTTP/1.1", List.of(), null));
         }
     }
 

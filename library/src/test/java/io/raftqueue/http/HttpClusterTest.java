@@ -1,5 +1,6 @@
 package io.raftqueue.http;
 
+import static io.raftqueue.http.RawHttp.assertStatus;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -50,9 +51,7 @@ class HttpClusterTest {
         for (int i = 1; i < 3; i++) {
             start(false);
             // Join through the newest member, a follower: any node accepts joins.
-            assertThat(join(i - 1, "node0" + (i + 1), cluster.raftAddress(i + 1))
-                            .status())
-                    .isEqualTo(201);
+            assertStatus(201, join(i - 1, "node0" + (i + 1), cluster.raftAddress(i + 1)));
         }
     }
 
@@ -66,7 +65,7 @@ class HttpClusterTest {
     void orderIsPreservedAcrossNodes() throws IOException {
         startCluster();
         for (int i = 0; i < 30; i++) {
-            assertThat(send(i % 3, "c" + i).status()).isEqualTo(201);
+            assertStatus(201, send(i % 3, "c" + i));
         }
         for (int i = 0; i < 30; i++) {
             assertThat(get((i + 1) % 3, "/recieve").text()).isEqualTo("{\"Data\":{\"content\":\"c" + i + "\"}}\n");
@@ -97,7 +96,7 @@ class HttpClusterTest {
         long seed = System.nanoTime();
         var random = new Random(seed);
         startCluster();
-        assertThat(send(0, "makes the queue").status()).isEqualTo(201);
+        assertStatus(201, send(0, "makes the queue"));
         assertThat(get(1, "/recieve").text()).contains("makes the queue");
         int delivered = 0;
         int rounds = 150;
@@ -110,7 +109,7 @@ class HttpClusterTest {
             try (var waiter = new RawHttp(closing.address())) {
                 waiter.write(
                         path + " HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\nExpect: 100-continue\r\n\r\n");
-                assertThat(waiter.read().status()).isEqualTo(100); // the server has admitted the request
+                assertStatus(100, waiter.read()); // the server has admitted the request
                 waiter.write("0\r\n\r\n"); // the end of an empty body
                 // Close before, during and after the send, wake-up and removal. The first two rounds force one outcome
                 // each, whatever the speed of the machine.
@@ -166,14 +165,14 @@ class HttpClusterTest {
         startCluster();
         List<List<String>> members = membership();
 
-        assertThat(join(2, "node02", cluster.raftAddress(2)).status()).isEqualTo(201);
-        assertThat(join(1, "node02", "localhost:" + FreePorts.one()).status()).isEqualTo(409);
+        assertStatus(201, join(2, "node02", cluster.raftAddress(2)));
+        assertStatus(409, join(1, "node02", "localhost:" + FreePorts.one()));
         var unreachable = RawHttp.once(
                 https.get(0).address(),
                 "POST /join?timeout=2s HTTP/1.1",
                 List.of(),
                 bytes("{\"id\":\"node04\",\"address\":\"localhost:" + FreePorts.one() + "\"}"));
-        assertThat(unreachable.status()).isEqualTo(502);
+        assertStatus(502, unreachable);
         assertThat(unreachable.text()).contains("urn:raftqueue:not-applied:unreachable");
 
         assertThat(membership()).isEqualTo(members);
@@ -192,12 +191,12 @@ class HttpClusterTest {
     @Test
     void onlyKnownMembersCanBeRemoved() throws IOException {
         startCluster();
-        assertThat(request(1, "DELETE /members/node09").status()).isEqualTo(404);
-        assertThat(request(1, "DELETE /members/node03").status()).isEqualTo(204);
+        assertStatus(404, request(1, "DELETE /members/node09"));
+        assertStatus(204, request(1, "DELETE /members/node03"));
 
         await().untilAsserted(() ->
                 assertThat(get(0, "/members").text()).contains("node02").doesNotContain("node03"));
-        assertThat(send(1, "still").status()).isEqualTo(201);
+        assertStatus(201, send(1, "still"));
     }
 
     @Test
@@ -206,7 +205,7 @@ class HttpClusterTest {
         https.get(0).close();
         cluster.stop(1);
 
-        assertThat(send(1, "after the leader").status()).isEqualTo(201);
+        assertStatus(201, send(1, "after the leader"));
         assertThat(get(2, "/recieve").text()).contains("after the leader");
 
         https.get(1).close();
@@ -225,27 +224,27 @@ class HttpClusterTest {
 
         await().untilAsserted(() -> {
             var later = RawHttp.once(https.get(2).address(), "GET /recieve?timeout=200ms HTTP/1.1", List.of(), null);
-            assertThat(later.status()).isEqualTo(503);
+            assertStatus(503, later);
             assertThat(later.header("Retry-After")).isEqualTo("1");
         });
         await().untilAsserted(() -> {
-            assertThat(get(2, "/readyz").status()).isEqualTo(503);
+            assertStatus(503, get(2, "/readyz"));
             assertThat(get(2, "/readyz").text()).contains("[-] ");
         });
-        assertThat(get(2, "/livez").status()).isEqualTo(200);
-        assertThat(get(2, "/stats").status()).isEqualTo(200);
+        assertStatus(200, get(2, "/livez"));
+        assertStatus(200, get(2, "/stats"));
     }
 
     @Test
     void unjoinedNodeReportsNotReady() throws IOException {
         start(false);
 
-        assertThat(get(0, "/stats").status()).isEqualTo(200);
+        assertStatus(200, get(0, "/stats"));
         assertThat(get(0, "/").text()).contains("id: node01\n", "leader: none known\n");
         assertThat(get(0, "/readyz").text()).contains("[-] member: ", "[-] leader: ");
         var response =
                 RawHttp.once(https.get(0).address(), "POST /send?timeout=100ms HTTP/1.1", List.of(), bytes("{}"));
-        assertThat(response.status()).isEqualTo(503);
+        assertStatus(503, response);
         assertThat(response.text()).contains("urn:raftqueue:not-applied:no-leader");
     }
 

@@ -1,5 +1,6 @@
 package io.raftqueue.http;
 
+import static io.raftqueue.http.RawHttp.assertStatus;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -81,7 +82,7 @@ class HttpErrorsTest {
             throws IOException {
         replica.failCallsWith(failure);
         for (RawHttp.RawResponse response : List.of(request("POST /send", "{}"), request("GET /recieve", null))) {
-            assertThat(response.status()).isEqualTo(status);
+            assertStatus(status, response);
             assertThat(response.header("Content-Type")).isEqualTo("application/problem+json");
             assertThat(response.header("Retry-After") != null).isEqualTo(retryAfter);
             var problem = new ObjectMapper().readTree(response.body());
@@ -98,14 +99,14 @@ class HttpErrorsTest {
     void unresponsiveNodeTimesOutWithUnknownOutcome() throws IOException {
         replica.hold();
 
-        assertThat(request("POST /send?timeout=1ms", "{}").status()).isEqualTo(504);
+        assertStatus(504, request("POST /send?timeout=1ms", "{}"));
     }
 
     @Test
     void joinReportsItsOutcome() throws IOException {
         long before = System.nanoTime();
         var joined = request("POST /join?timeout=3s", "{\"id\":\"node04\",\"address\":\"localhost:3007\"}");
-        assertThat(joined.status()).isEqualTo(201);
+        assertStatus(201, joined);
         assertThat(joined.body()).isEmpty();
         assertThat(replica.lastMembershipRequest)
                 .extracting(MembershipRequest::id, MembershipRequest::raftAddress)
@@ -116,12 +117,12 @@ class HttpErrorsTest {
 
         replica.joinOutcome = JoinOutcome.CATCHING_UP;
         var later = request("POST /join", "{\"address\":\"[::1]:3007\",\"id\":\"node_4\"}");
-        assertThat(later.status()).isEqualTo(202);
+        assertStatus(202, later);
         assertThat(later.header("Location")).isEqualTo("/members/node_4");
 
         String endless = "x".repeat(70_000);
         var rejected = request("POST /join", "{\"id\":\"node05\",\"address\":\"" + endless + ":3007\"}");
-        assertThat(rejected.status()).isEqualTo(400);
+        assertStatus(400, rejected);
         assertThat(rejected.text().replace(",\"code\":\"malformed\"", ""))
                 .contains("is malformed")
                 .hasSizeLessThan(500);
@@ -135,7 +136,7 @@ class HttpErrorsTest {
         assertThat(request("POST /join", "{\"id\":\"node04\",\"address\":\"localhost:3007\"}"))
                 .satisfies(a -> assertThat(a.status()).isEqualTo(status))
                 .satisfies(a -> assertThat(a.text()).contains(NOT_APPLIED + type, "because"));
-        assertThat(request("DELETE /members/node02", null).status()).isEqualTo(status);
+        assertStatus(status, request("DELETE /members/node02", null));
     }
 
     @Test
@@ -151,13 +152,13 @@ class HttpErrorsTest {
         assertThat(request("GET /members/node02", null).text())
                 .startsWith("{\"id\":\"node02\",")
                 .endsWith("}\n");
-        assertThat(request("GET /members/node09", null).status()).isEqualTo(404);
+        assertStatus(404, request("GET /members/node09", null));
 
-        assertThat(request("DELETE /members/n%20%2f%C3%BC", null).status()).isEqualTo(204);
+        assertStatus(204, request("DELETE /members/n%20%2f%C3%BC", null));
         assertThat(replica.lastMembershipRequest)
                 .extracting(MembershipRequest::id, MembershipRequest::force)
                 .containsExactly("n /ü", false);
-        assertThat(request("DELETE /members/node02?force=true", null).status()).isEqualTo(204);
+        assertStatus(204, request("DELETE /members/node02?force=true", null));
         assertThat(replica.lastMembershipRequest)
                 .extracting(MembershipRequest::id, MembershipRequest::force)
                 .containsExactly("node02", true);
@@ -167,16 +168,16 @@ class HttpErrorsTest {
     void readinessHasOneLineForEachCheck() throws IOException {
         assertThat(request("GET /livez", null).text()).isEqualTo("ok\n");
         var ready = request("GET /readyz", null);
-        assertThat(ready.status()).isEqualTo(200);
+        assertStatus(200, ready);
         assertThat(ready.text()).isEqualTo("[+] node ok\n[+] member ok\n[+] leader ok\n[+] ready ok\n");
 
         replica.status = SampleStatus.of(Role.FOLLOWER, null, List.of("no leader for 3 s", "12 entries\nbehind"));
         var unready = request("GET /readyz", null);
-        assertThat(unready.status()).isEqualTo(503);
+        assertStatus(503, unready);
         assertThat(unready.text())
                 .isEqualTo("[+] node ok\n[+] member ok\n[-] leader: none is known\n"
                         + "[-] ready: no leader for 3 s\n[-] ready: 12 entries behind\n");
-        assertThat(request("GET /livez", null).status()).isEqualTo(200);
+        assertStatus(200, request("GET /livez", null));
 
         replica.status = SampleStatus.of(Role.LEARNER, "node02", List.of("removed from cluster 3f2a"), true);
         assertThat(request("GET /readyz", null).text())
@@ -197,7 +198,7 @@ class HttpErrorsTest {
     void nodeThatRejectsSendsIsReadyWithWarning() throws IOException {
         replica.status = SampleStatus.of(Role.LEADER, "node01", List.of(), false, true, "nearly full disks: node02");
         var ready = request("GET /readyz", null);
-        assertThat(ready.status()).isEqualTo(200);
+        assertStatus(200, ready);
         assertThat(ready.text())
                 .isEqualTo("[+] node ok\n[+] member ok\n[+] leader ok\n[+] ready ok\n"
                         + "[!] sends are refused, receives go on: nearly full disks: node02\n");
@@ -249,9 +250,7 @@ class HttpErrorsTest {
     void crossSiteRequestsAreRejected() throws IOException {
         request("POST /send", "{}");
         for (String header : List.of("Sec-Fetch-Site: cross-site", "Origin: http://evil.example", "Origin: null")) {
-            assertThat(RawHttp.once(http.address(), "GET /recieve HTTP/1.1", List.of(header), null)
-                            .status())
-                    .isEqualTo(403);
+            assertStatus(403, RawHttp.once(http.address(), "GET /recieve HTTP/1.1", List.of(header), null));
         }
         var sameOrigin = List.of("Sec-Fetch-Site: same-origin", "Origin: http://" + http.address());
         assertThat(RawHttp.once(http.address(), "GET /recieve HTTP/1.1", sameOrigin, null)
@@ -272,17 +271,13 @@ class HttpErrorsTest {
     })
     void browserRequestWithoutRouteHasReleasedStatus(String request, String header, int status) throws IOException {
         var headers = List.of(header, "User-Agent: Mozilla/5.0");
-        assertThat(RawHttp.once(http.address(), request + " HTTP/1.1", headers, null)
-                        .status())
-                .isEqualTo(status);
+        assertStatus(status, RawHttp.once(http.address(), request + " HTTP/1.1", headers, null));
     }
 
     @Test
     void repeatedContentEncodingIsRejected() throws IOException {
         var twice = List.of("Content-Encoding: identity", "Content-Encoding: gzip");
-        assertThat(RawHttp.once(http.address(), "POST /queues/q/messages HTTP/1.1", twice, new byte[] {1})
-                        .status())
-                .isEqualTo(415);
+        assertStatus(415, RawHttp.once(http.address(), "POST /queues/q/messages HTTP/1.1", twice, new byte[] {1}));
     }
 
     private RawHttp.RawResponse request(String line, String body) throws IOException {

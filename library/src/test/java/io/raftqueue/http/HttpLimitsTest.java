@@ -1,5 +1,6 @@
 package io.raftqueue.http;
 
+import static io.raftqueue.http.RawHttp.assertStatus;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -77,7 +78,7 @@ class HttpLimitsTest {
         // Sends all 10 MB before reading the response, as simple clients do.
         var response = RawHttp.once(http.address(), "POST /send HTTP/1.1", List.of(), new byte[10 << 20]);
 
-        assertThat(response.status()).isEqualTo(413);
+        assertStatus(413, response);
         assertThat(response.header("Connection")).isEqualTo("close");
         assertThat(response.text()).contains("urn:raftqueue:not-applied:too-large", "1048576");
         assertThat(node.queueStats("default")).isNull();
@@ -93,7 +94,7 @@ class HttpLimitsTest {
                 client.write(new byte[0x10000]);
                 client.write("\r\n");
             }
-            assertThat(client.read().status()).isEqualTo(413);
+            assertStatus(413, client.read());
             assertThat(client.socket.getInputStream().read()).isEqualTo(-1);
         }
     }
@@ -104,9 +105,7 @@ class HttpLimitsTest {
         String content = "x".repeat(LIMIT - "{\"content\":\"\"}".length());
         byte[] body = ("{\"content\":\"" + content + "\"}").getBytes(StandardCharsets.UTF_8);
 
-        assertThat(RawHttp.once(http.address(), "POST /send HTTP/1.1", List.of(), body)
-                        .status())
-                .isEqualTo(201);
+        assertStatus(201, RawHttp.once(http.address(), "POST /send HTTP/1.1", List.of(), body));
         assertThat(get("/recieve").body()).hasSize(LIMIT + "{\"Data\":}\n".length());
     }
 
@@ -115,12 +114,12 @@ class HttpLimitsTest {
         start(l -> l);
         try (var client = new RawHttp(http.address())) {
             client.write("POST /send HTTP/1.1\r\nHost: x\r\nContent-Length: 2\r\nExpect: 100-continue\r\n\r\n");
-            assertThat(client.read().status()).isEqualTo(100);
+            assertStatus(100, client.read());
             client.write("{}");
-            assertThat(client.read().status()).isEqualTo(201);
+            assertStatus(201, client.read());
 
             client.write("POST /send HTTP/1.1\r\nHost: x\r\nContent-Length: 2000000\r\nExpect: 100-continue\r\n\r\n");
-            assertThat(client.read().status()).isEqualTo(413);
+            assertStatus(413, client.read());
         }
     }
 
@@ -132,7 +131,7 @@ class HttpLimitsTest {
                     RawHttp.once(http.address(), "POST /send HTTP/1.1", List.of("Content-Length: " + length), null);
             assertThat(response.status()).isIn(400, 413);
         }
-        assertThat(get("/stats").status()).isEqualTo(200);
+        assertStatus(200, get("/stats"));
     }
 
     @Test
@@ -140,9 +139,9 @@ class HttpLimitsTest {
         start(l -> bodyTimeout(l, Duration.ofMillis(500)));
         try (var client = new RawHttp(http.address())) {
             client.write("POST /send HTTP/1.1\r\nHost: x\r\nContent-Length: 100\r\n\r\n{\"a\"");
-            assertThat(client.read().status()).isEqualTo(408);
+            assertStatus(408, client.read());
         }
-        assertThat(get("/stats").status()).isEqualTo(200);
+        assertStatus(200, get("/stats"));
     }
 
     @Test
@@ -160,9 +159,7 @@ class HttpLimitsTest {
             second.socket.setSoTimeout(100);
             await().until(() -> isRejected(first) || isRejected(second));
         }
-        assertThat(RawHttp.once(http.address(), "POST /send HTTP/1.1", List.of(), "{}".getBytes(StandardCharsets.UTF_8))
-                        .status())
-                .isEqualTo(201);
+        assertStatus(201, RawHttp.once(http.address(), "POST /send HTTP/1.1", List.of(), "{}".getBytes(StandardCharsets.UTF_8)));
     }
 
     private static boolean isRejected(RawHttp client) throws IOException {
@@ -184,11 +181,11 @@ class HttpLimitsTest {
             await().until(() -> fixture.waiting("default") == 3);
 
             var response = get("/receive?wait=60s");
-            assertThat(response.status()).isEqualTo(429);
+            assertStatus(429, response);
             assertThat(response.header("Retry-After")).isEqualTo("1");
             await().until(() ->
                     http.inFlightCount() == 3); // the rejected request completes shortly after its response is read
-            assertThat(get("/queues").status()).isEqualTo(200);
+            assertStatus(200, get("/queues"));
         } finally {
             for (RawHttp client : waiting) {
                 client.close();
@@ -215,7 +212,7 @@ class HttpLimitsTest {
         try (RawHttp first = begin("POST /queues/q/receive");
                 RawHttp second = begin("POST /queues/q/receive")) {
             await().until(() -> http.inFlightCount() == 2);
-            assertThat(get("/queues").status()).isEqualTo(429);
+            assertStatus(429, get("/queues"));
             for (String path : List.of("/livez", "/readyz", "/metrics", "/stats")) {
                 assertThat(get(path).status()).as(path).isEqualTo(200);
                 assertThat(RawHttp.once(http.address(), "OPTIONS " + path, null).status())
@@ -236,7 +233,7 @@ class HttpLimitsTest {
             await().until(() -> fixture.waiting("default") == 1);
             for (int i = 0; i < 10; i++) {
                 idleClients.add(new RawHttp(http.address()));
-                assertThat(get("/livez").status()).isEqualTo(200);
+                assertStatus(200, get("/livez"));
             }
             node.queue("default", PayloadCodec.raw()).send(message("for who waits"));
             assertThat(waiting.read().text()).contains("for who waits");
@@ -295,7 +292,7 @@ class HttpLimitsTest {
                 var client = new RawHttp(http.address());
                 client.write("POST /send HTTP/1.1\r\nHost: x\r\nContent-Length: 100\r\n\r\n{");
                 endless.add(client);
-                assertThat(get("/queues").status()).isEqualTo(200);
+                assertStatus(200, get("/queues"));
             }
             await("evicted requests have completed").until(() -> http.inFlightCount() <= 4);
         } finally {
@@ -314,8 +311,8 @@ class HttpLimitsTest {
                 waiting.add(begin("GET /receive?wait=60s"));
             }
             await().until(() -> fixture.waiting("default") == 3);
-            assertThat(get("/receive?wait=60s").status()).isEqualTo(429);
-            assertThat(get("/livez").status()).isEqualTo(200);
+            assertStatus(429, get("/receive?wait=60s"));
+            assertStatus(200, get("/livez"));
         } finally {
             for (RawHttp client : waiting) {
                 client.close();
@@ -330,8 +327,7 @@ class HttpLimitsTest {
         var large =
                 new EncodedMessage(0, new byte[12 << 20], "application/octet-stream", Map.of(), Instant.EPOCH, null);
         node.queue("large", PayloadCodec.raw()).send(large);
-        assertThat(RawHttp.once(http.address(), "PUT /queues/later", "{}").status())
-                .isEqualTo(201);
+        assertStatus(201, RawHttp.once(http.address(), "PUT /queues/later", "{}"));
         try (RawHttp waiting = begin("POST /queues/later/receive?wait=60s");
                 RawHttp slow = begin("POST /queues/large/receive")) {
             await().until(() -> fixture.waiting("later") == 1);
@@ -340,12 +336,12 @@ class HttpLimitsTest {
 
             node.queue("large", PayloadCodec.raw()).send(large);
             var rejected = RawHttp.once(http.address(), "POST /queues/large/receive", null);
-            assertThat(rejected.status()).isEqualTo(429);
+            assertStatus(429, rejected);
             assertThat(rejected.text()).contains("urn:raftqueue:not-applied:overloaded", "nothing was removed");
-            assertThat(get("/queues/large/messages").status()).isEqualTo(429);
+            assertStatus(429, get("/queues/large/messages"));
 
             node.queue("later", PayloadCodec.raw()).send(large);
-            assertThat(waiting.read().status()).isEqualTo(429);
+            assertStatus(429, waiting.read());
             await("the message is returned")
                     .until(() -> node.queueStats("later").depth() == 1);
 
@@ -353,7 +349,7 @@ class HttpLimitsTest {
             assertThat(get("/receive").text()).contains("small");
         }
         await().until(() -> http.inFlightCount() == 0);
-        assertThat(get("/queues/later/messages").status()).isEqualTo(200);
+        assertStatus(200, get("/queues/later/messages"));
     }
 
     @Test
@@ -421,7 +417,7 @@ class HttpLimitsTest {
             }
         }
 
-        assertThat(get("/stats").status()).isEqualTo(200);
+        assertStatus(200, get("/stats"));
     }
 
     @Test
@@ -430,7 +426,7 @@ class HttpLimitsTest {
         try (var waiting = new RawHttp(http.address());
                 var idle = new RawHttp(http.address())) {
             idle.write("GET /stats HTTP/1.1\r\nHost: x\r\n\r\n");
-            assertThat(idle.read().status()).isEqualTo(200);
+            assertStatus(200, idle.read());
             waiting.write("GET /receive?wait=60s HTTP/1.1\r\nHost: x\r\n\r\n");
             await().until(() -> fixture.waiting("default") == 1);
             long start = System.nanoTime();
@@ -505,7 +501,7 @@ class HttpLimitsTest {
             http.close();
 
             var response = waiting.read();
-            assertThat(response.status()).isEqualTo(503);
+            assertStatus(503, response);
             assertThat(response.text()).contains("urn:raftqueue:not-applied:no-leader");
         }
     }
@@ -518,12 +514,12 @@ class HttpLimitsTest {
         try (var late = new RawHttp(http.address())) {
             late.write("POST /queues/q/receive?wait=60s HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n"
                     + "Expect: 100-continue\r\n\r\n");
-            assertThat(late.read().status()).isEqualTo(100); // the server has admitted the request
+            assertStatus(100, late.read()); // the server has admitted the request
             CompletableFuture<Void> closed = CompletableFuture.runAsync(http::close);
             await("no new connections").until(this::refusesConnections);
             late.write("0\r\n\r\n"); // the end of an empty body
 
-            assertThat(late.read().status()).isEqualTo(204);
+            assertStatus(204, late.read());
             closed.get(60, TimeUnit.SECONDS);
         }
     }
@@ -549,7 +545,7 @@ class HttpLimitsTest {
             http.close();
 
             var response = client.read();
-            assertThat(response.status()).isEqualTo(504);
+            assertStatus(504, response);
             assertThat(response.text()).contains("urn:raftqueue:may-have-been-applied:outcome-unknown");
         } finally {
             replica.release();
@@ -561,14 +557,11 @@ class HttpLimitsTest {
         start(l -> l);
         String address = http.address();
 
-        assertThat(RawHttp.once(address, "GET http://" + address + "/stats?x=1 HTTP/1.1", List.of(), null)
-                        .status())
-                .isEqualTo(200);
+        assertStatus(200, RawHttp.once(address, "GET http://" + address + "/stats?x=1 HTTP/1.1", List.of(), null));
         assertThat(RawHttp.once(address, "CONNECT " + address + " HTTP/1.1", List.of(), null)
                         .status())
                 .isBetween(400, 499);
-        assertThat(RawHttp.once(address, "OPTIONS * HTTP/1.1", List.of(), null).status())
-                .isEqualTo(200);
+        assertStatus(200, RawHttp.once(address, "OPTIONS * HTTP/1.1", List.of(), null));
         assertThat(RawHttp.once(address, "GET /stats;x=1 HTTP/1.1", List.of(), null)
                         .status())
                 .as("a path that a proxy and this server may understand differently")

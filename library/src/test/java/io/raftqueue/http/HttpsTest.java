@@ -1,5 +1,8 @@
 package io.raftqueue.http;
 
+import io.raftqueue.simulation.Resources;
+import org.junit.jupiter.api.AutoClose;
+import static io.raftqueue.http.RawHttp.assertStatus;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -37,20 +40,15 @@ class HttpsTest {
     private static final String HELLO =
             "POST /queues/q/messages HTTP/1.1\r\nHost: localhost:1\r\nContent-Length: 5\r\n";
 
-    private final RaftNode node = RaftNode.temporary();
+    @AutoClose
+    private final Resources resources = new Resources();
+
+    private final RaftNode node = resources.add(RaftNode.temporary());
     private final RaftQueue<String> queue = node.queue("q", PayloadCodec.string());
     private HttpAdapter http;
 
     @TempDir
     Path directory;
-
-    @AfterEach
-    void close() {
-        if (http != null) {
-            http.close();
-        }
-        node.close();
-    }
 
     private SSLSocket connect(String... versions) throws IOException {
         int port = URI.create("http://" + http.address()).getPort();
@@ -71,7 +69,7 @@ class HttpsTest {
     @ParameterizedTest
     @ValueSource(strings = {"TLSv1.3", "TLSv1.2"})
     void aClientNeedsNoCertificate(String version) throws Exception {
-        http = Https.builder(node).start();
+        http = resources.add(Https.builder(node).start());
         try (SSLSocket socket = connect(version)) {
             assertThat(socket.getSession().getProtocol()).isEqualTo(version);
         }
@@ -95,18 +93,18 @@ class HttpsTest {
 
     @Test
     void plainRequestIsRejectedAndNothingIsStored() throws IOException {
-        http = Https.builder(node).start();
+        http = resources.add(Https.builder(node).start());
         RawHttp.RawResponse response;
         try (var audit = new LoggedLines("io.raftqueue.audit")) {
             response = plain(HELLO + "Authorization: Bearer rq_secret\r\n\r\nhello");
             assertThat(audit.drain())
                     .containsExactly("INFO - from 127.0.0.1: refused with 400: POST /queues/q/messages");
         }
-        assertThat(response.status()).isEqualTo(400);
+        assertStatus(400, response);
         assertThat(response.text())
                 .contains("urn:raftqueue:not-applied:use-https", "https://localhost:1", "create a new one")
                 .doesNotContain("rq_secret");
-        assertThat(plain("GET /livez HTTP/1.1\r\nHost: x\r\n\r\n").status()).isEqualTo(400);
+        assertStatus(400, plain("GET /livez HTTP/1.1\r\nHost: x\r\n\r\n"));
         assertThat(queue.size()).isZero();
     }
 
@@ -114,17 +112,15 @@ class HttpsTest {
     void preferModeServesAndCountsInsecureRequests() throws Exception {
         Path access = directory.resolve("access.txt");
         String ops = AccessFile.addToken(access, "ops", List.of("admin"));
-        http = Https.builder(node).access(access).start();
+        http = resources.add(Https.builder(node).access(access).start());
         http.close();
-        http = HttpAdapter.builder(node)
+        http = resources.add(HttpAdapter.builder(node)
                 .address("localhost:0")
                 .tls(Https.tls().prefer())
                 .access(access)
-                .start();
-        assertThat(plain(HELLO + "\r\nhello").status()).isEqualTo(201);
-        assertThat(plain(HELLO + "Authorization: Bearer " + ops + "\r\n\r\nhello")
-                        .status())
-                .isEqualTo(201);
+                .start());
+        assertStatus(201, plain(HELLO + "\r\nhello"));
+        assertStatus(201, plain(HELLO + "Authorization: Bearer " + ops + "\r\n\r\nhello"));
         try (SSLSocket socket = connect("TLSv1.3")) {
             socket.getOutputStream().write((HELLO + "\r\nhello").getBytes(java.nio.charset.StandardCharsets.US_ASCII));
             assertThat(new String(socket.getInputStream().readNBytes(12), java.nio.charset.StandardCharsets.US_ASCII))
@@ -141,10 +137,10 @@ class HttpsTest {
     @Tag("gate")
     void aNewCertificateIsUsedWithoutARestart() throws Exception {
         Path file = Https.AUTHORITY.issue("localhost").writeTo(directory.resolve("node.pem"));
-        http = HttpAdapter.builder(node)
+        http = resources.add(HttpAdapter.builder(node)
                 .address("localhost:0")
                 .tls(Tls.pem(file))
-                .start();
+                .start());
         X509Certificate before = certificate();
         try (SSLSocket open = connect("TLSv1.3")) {
             TestAuthority.Issued next = Https.AUTHORITY.issue("localhost");
@@ -165,7 +161,7 @@ class HttpsTest {
     /** Connections that never start a request must not leak. */
     @Test
     void failedHandshakeClosesOnlyItsConnection() throws IOException {
-        http = Https.builder(node).start();
+        http = resources.add(Https.builder(node).start());
         int port = URI.create("http://" + http.address()).getPort();
         for (byte[] garbage : List.of(new byte[] {0x16, 3, 1, 0, 5, 1, 2, 3, 4, 5}, new byte[] {0x16}, new byte[0])) {
             try (var client = new RawHttp("127.0.0.1:" + port)) {

@@ -1,5 +1,6 @@
 package io.raftqueue.http;
 
+import static io.raftqueue.http.RawHttp.assertStatus;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -65,7 +66,7 @@ class JobRoutesTest extends ServedNodeFixture {
     }
 
     private static void assertRefused(RawHttp.RawResponse response, String cause) {
-        assertThat(response.status()).as(response.text()).isEqualTo(400);
+        assertStatus(400, response);
         assertThat(response.text()).contains(cause);
     }
 
@@ -108,10 +109,8 @@ class JobRoutesTest extends ServedNodeFixture {
         String cancel = "POST " + path + "/messages:cancel" + named;
         assertThat(text(request(cancel, ""))).isEqualTo("{'cancelled':true,'id':'3','leasedId':'1'}");
         assertThat(text(request(cancel, ""))).isEqualTo("{'cancelled':false,'leasedId':'1'}");
-        assertThat(request("GET " + path + "/messages:find?name=other", "").status())
-                .isEqualTo(404);
-        assertThat(request("POST /queues/absent/messages:cancel?name=a", "").status())
-                .isEqualTo(404);
+        assertStatus(404, request("GET " + path + "/messages:find?name=other", ""));
+        assertStatus(404, request("POST /queues/absent/messages:cancel?name=a", ""));
         assertRefused(request("POST " + path + "/messages:cancel", ""), "name is missing");
         assertRefused(request("POST " + path + "/messages:cancel?name=", ""), "name");
         assertRefused(request("GET " + path + "/messages:find?name=", ""), "name");
@@ -197,7 +196,7 @@ class JobRoutesTest extends ServedNodeFixture {
     void aDuplicateIsReportedInAHeader() throws IOException {
         assertThat(send("", "a", "Idempotency-Key: k").header("Send-Status")).isEqualTo("stored");
         RawHttp.RawResponse again = send("", "a", "Idempotency-Key: k");
-        assertThat(again.status()).isEqualTo(201);
+        assertStatus(201, again);
         assertThat(text(again)).isEqualTo("{'id':'1'}");
         assertThat(again.header("Send-Status")).isEqualTo("duplicate");
 
@@ -227,8 +226,7 @@ class JobRoutesTest extends ServedNodeFixture {
                                 adapter, "POST /queues/q/messages:batch", "{'messages':[{'payload':1,'key':'b'}]}")))
                         .isEqualTo("{'ids':['2']}");
             }
-            assertThat(request(adapter, "POST /queues/q/messages?name=a", "a").status())
-                    .isEqualTo(503);
+            assertStatus(503, request(adapter, "POST /queues/q/messages?name=a", "a"));
         }
     }
 
@@ -265,17 +263,11 @@ class JobRoutesTest extends ServedNodeFixture {
         String other = "{'queue':'" + name + "-2','payload':2}";
         try (HttpAdapter guarded =
                 HttpAdapter.builder(node).address("localhost:0").access(file).start()) {
-            assertThat(request(guarded, "POST /messages", "{'sends':[" + own + "," + other + "]}", token)
-                            .status())
-                    .isEqualTo(403);
-            assertThat(request(guarded, "POST /messages", "{'sends':[" + own + "]}", token)
-                            .status())
-                    .isEqualTo(201);
+            assertStatus(403, request(guarded, "POST /messages", "{'sends':[" + own + "," + other + "]}", token));
+            assertStatus(201, request(guarded, "POST /messages", "{'sends':[" + own + "]}", token));
         }
         json("PUT " + path + "-2", "{'maxMessages':1}");
-        assertThat(request("POST /messages", "{'sends':[" + own + "," + other + "," + other + "]}")
-                        .status())
-                .isEqualTo(429);
+        assertStatus(429, request("POST /messages", "{'sends':[" + own + "," + other + "," + other + "]}"));
         assertThat(queue.size()).isEqualTo(1);
     }
 
@@ -290,14 +282,12 @@ class JobRoutesTest extends ServedNodeFixture {
         try (HttpAdapter guarded =
                 HttpAdapter.builder(node).address("localhost:0").access(file).start()) {
             for (String body : List.of("{" + setting + "}", "{" + setting + ",'labels':{'a':'b'}}")) {
-                assertThat(request(guarded, "PUT " + path, body, own).status()).isEqualTo(403);
+                assertStatus(403, request(guarded, "PUT " + path, body, own));
             }
             assertThat(node.queueStats(name)).isNull();
-            assertThat(request(guarded, "PUT " + path, "{" + setting + "}", both)
-                            .status())
-                    .isEqualTo(201);
+            assertStatus(201, request(guarded, "PUT " + path, "{" + setting + "}", both));
             for (String body : List.of("{'lease':'1m'}", "{'deadLetterQueue':null}")) {
-                assertThat(request(guarded, "PUT " + path, body, own).status()).isEqualTo(204);
+                assertStatus(204, request(guarded, "PUT " + path, body, own));
             }
         }
     }
@@ -316,7 +306,7 @@ class JobRoutesTest extends ServedNodeFixture {
         RawHttp.RawResponse response = RawHttp.once(
                 http.address(), "POST /client HTTP/1.1", List.of("Content-Type: application/octet-stream"), request);
 
-        assertThat(response.status()).isEqualTo(200);
+        assertStatus(200, response);
         assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThanOrEqualTo(wait);
     }
 
@@ -344,7 +334,7 @@ class JobRoutesTest extends ServedNodeFixture {
         String all = "'rateLimit':'10/s','maxLeased':3,'deadLetterQueue':'" + name + "-dead','maxMessageBytes':4";
         json("PUT " + path, "{" + all + "}");
         assertThat(text(request("GET " + path, ""))).endsWith("'paused':false," + all + "}}");
-        assertThat(send("", "12345").status()).isEqualTo(413);
+        assertStatus(413, send("", "12345"));
 
         for (String invalid : List.of(
                 "'rateLimit':'fast'",
@@ -370,9 +360,7 @@ class JobRoutesTest extends ServedNodeFixture {
     void fifoAndLabelsAreShownAndCopied() throws IOException {
         assertRefused(request("PUT " + path, "{'fifo':true,'deadLetterQueue':'absent'}"), "deadLetterQueue");
         assertThat(node.queueStats(name)).isNull();
-        assertThat(request("PUT " + path, "{'fifo':true,'lease':'5s','labels':{'tag:a':'1','tag:b':'2'}}")
-                        .status())
-                .isEqualTo(201);
+        assertStatus(201, request("PUT " + path, "{'fifo':true,'lease':'5s','labels':{'tag:a':'1','tag:b':'2'}}"));
         json("PUT " + path, "{'labels':{'tag:a':null,'tag:c':''}}");
         assertThat(text(request("GET " + path, "")))
                 .contains("'lease':'5s'")

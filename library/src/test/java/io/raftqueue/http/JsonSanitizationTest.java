@@ -1,5 +1,6 @@
 package io.raftqueue.http;
 
+import static io.raftqueue.http.RawHttp.assertStatus;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -133,9 +134,7 @@ class JsonSanitizationTest extends ServedNodeFixture {
         for (String json : sent) {
             byte[] body = json.getBytes(StandardCharsets.UTF_8);
             List<String> type = List.of("Content-Type: application/json");
-            assertThat(RawHttp.once(http.address(), "POST /queues/default/messages HTTP/1.1", type, body)
-                            .status())
-                    .isEqualTo(201);
+            assertStatus(201, RawHttp.once(http.address(), "POST /queues/default/messages HTTP/1.1", type, body));
         }
         RawHttp.RawResponse browsed = request("GET /queues/default/messages?limit=100", List.of(), null);
         RawHttp.RawResponse leased = request("POST /queues/default/lease?max=100", List.of(), "");
@@ -156,9 +155,7 @@ class JsonSanitizationTest extends ServedNodeFixture {
         }
         for (JsonNode message : messages(leased)) {
             String receipt = message.path("receipt").asText();
-            assertThat(request("POST /queues/default/deliveries/" + receipt + "/release", List.of(), "")
-                            .status())
-                    .isEqualTo(204);
+            assertStatus(204, request("POST /queues/default/deliveries/" + receipt + "/release", List.of(), ""));
         }
         for (int i = 0; i < sent.size(); i++) {
             assertThat(request("GET /recieve", List.of(), null).text())

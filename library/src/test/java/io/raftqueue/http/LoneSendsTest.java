@@ -1,5 +1,6 @@
 package io.raftqueue.http;
 
+import org.junit.jupiter.api.AutoClose;
 import io.raftqueue.simulation.Threads;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -34,37 +35,26 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A caller writes its lone send on a connection where another thread already reads, and that thread runs the callback. */
 @Timeout(60)
-class LoneSendsTest {
+class LoneSendsTest extends ServedNodeFixture {
     @TempDir
     static Path directory;
 
-    private static RaftNode node;
-    private static HttpAdapter http;
+    @AutoClose
     private static HttpAdapter https;
 
-    private final String name = UUID.randomUUID().toString();
     private FaultProxy proxy;
-    private RaftQueueClient client;
+    private RaftQueueClient proxied;
     private RaftQueue<String> queue;
 
     @BeforeAll
     static void serve() {
-        node = RaftNode.temporary();
-        http = HttpAdapter.builder(node).address("localhost:0").start();
         https = Https.builder(node).start();
-    }
-
-    @AfterAll
-    static void stop() {
-        https.close();
-        http.close();
-        node.close();
     }
 
     @AfterEach
     void close() {
-        if (client != null) {
-            client.close();
+        if (proxied != null) {
+            proxied.close();
             proxy.close();
         }
     }
@@ -78,8 +68,8 @@ class LoneSendsTest {
             builder.tls(Tls.trust(
                     TestAuthority.write(directory.resolve("ca.pem"), TestAuthority.pem(Https.AUTHORITY.certificate))));
         }
-        client = builder.open();
-        queue = client.queue(name, PayloadCodec.string());
+        proxied = builder.open();
+        queue = proxied.queue(name, PayloadCodec.string());
         queue.send("first");
         return awaitReader();
     }
@@ -184,7 +174,7 @@ class LoneSendsTest {
         Thread reader = connect(false);
 
         CompletableFuture<Thread> closed = sendWithCallback("second", () -> {
-            client.close();
+            proxied.close();
             assertThat(Thread.currentThread().isInterrupted()).isFalse();
         });
 
@@ -197,7 +187,7 @@ class LoneSendsTest {
     void closingEndsTheReader(boolean tls) {
         connect(tls);
 
-        client.close();
+        proxied.close();
 
         await().until(() -> clientThreads().findAny().isEmpty());
     }

@@ -21,8 +21,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 @Timeout(180)
 class LostDisksTest {
-    private static final Duration TIMEOUT = Duration.ofSeconds(60);
-
     private static JsonNode firstProblem(RaftNode node) throws IOException {
         try (HttpAdapter http = HttpAdapter.builder(node).address("localhost:0").start()) {
             return new ObjectMapper()
@@ -41,10 +39,10 @@ class LostDisksTest {
                 cluster.stop(node);
                 Files.move(cluster.directory(node), lost.resolve(ClusterFixture.id(node)));
             }
-            await().atMost(TIMEOUT).until(() -> survivor.status().leaderId() == null);
+            await().until(() -> survivor.status().leaderId() == null);
             RaftNode empty = cluster.start(1);
             cluster.start(2);
-            await().atMost(TIMEOUT)
+            await()
                     .until(() -> survivor.status().notReady().toString().matches("(.*has no data){2}.*")
                             && empty.status().notReady().toString().contains("has no leader"));
 

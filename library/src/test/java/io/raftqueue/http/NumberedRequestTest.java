@@ -1,5 +1,6 @@
 package io.raftqueue.http;
 
+import static io.raftqueue.http.RawHttp.assertStatus;
 import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -61,10 +62,10 @@ class NumberedRequestTest {
         String send = "POST /queues/orders/messages";
         lone.queue().configure(settings -> settings.maxMessages(1));
         lone.queue().send("first");
-        assertThat(request(send, SESSION, "1", "a").status()).isEqualTo(429);
+        assertStatus(429, request(send, SESSION, "1", "a"));
         assertThat(lone.queue().poll()).isEqualTo("first");
-        assertThat(request(send, SESSION, "1", "a").status()).isEqualTo(429);
-        assertThat(request(send, SESSION + "-2", "1", "a").status()).isEqualTo(201);
+        assertStatus(429, request(send, SESSION, "1", "a"));
+        assertStatus(201, request(send, SESSION + "-2", "1", "a"));
     }
 
     /** Clients retry other 429 responses with the same number, which here would loop forever. */
@@ -79,11 +80,11 @@ class NumberedRequestTest {
     void duplicateDoesNotDeleteMessageThatWasMissing() throws IOException {
         String delete = "DELETE /queues/orders/messages/2";
         lone.queue().send("first");
-        assertThat(request(delete, SESSION, "1", "").status()).isEqualTo(404);
+        assertStatus(404, request(delete, SESSION, "1", ""));
         lone.queue().send("second");
-        assertThat(request(delete, SESSION, "1", "").status()).isEqualTo(404);
-        assertThat(request(delete, SESSION, "2", "").status()).isEqualTo(204);
-        assertThat(request(delete, SESSION, "2", "").status()).isEqualTo(204);
+        assertStatus(404, request(delete, SESSION, "1", ""));
+        assertStatus(204, request(delete, SESSION, "2", ""));
+        assertStatus(204, request(delete, SESSION, "2", ""));
     }
 
     @Test
@@ -91,11 +92,11 @@ class NumberedRequestTest {
         String delete = "DELETE /queues/orders/messages/1";
         lone.queue().send("first");
         Delivery<String> leased = lone.queue().lease();
-        assertThat(request(delete, SESSION, "1", "").status()).isEqualTo(409);
+        assertStatus(409, request(delete, SESSION, "1", ""));
         leased.release();
-        assertThat(request(delete, SESSION, "1", "").status()).isEqualTo(409);
+        assertStatus(409, request(delete, SESSION, "1", ""));
         assertThat(lone.queue().poll()).isEqualTo("first");
-        assertThat(request(delete, SESSION, "1", "").status()).isEqualTo(409);
+        assertStatus(409, request(delete, SESSION, "1", ""));
     }
 
     @ParameterizedTest
@@ -106,12 +107,12 @@ class NumberedRequestTest {
                 "POST /queues/orders/messages:requeue?max=5"
             })
     void queueExistenceIsPartOfOriginalResponse(String line) throws IOException {
-        assertThat(request(line, SESSION, "1", "").status()).isEqualTo(404);
+        assertStatus(404, request(line, SESSION, "1", ""));
         lone.queue().configure(settings -> settings.maxMessages(1));
-        assertThat(request(line, SESSION, "1", "").status()).isEqualTo(404);
-        assertThat(request(line, SESSION, "2", "").status()).isEqualTo(200);
+        assertStatus(404, request(line, SESSION, "1", ""));
+        assertStatus(200, request(line, SESSION, "2", ""));
         lone.node.deleteQueue("orders").join();
-        assertThat(request(line, SESSION, "2", "").status()).isEqualTo(200);
+        assertStatus(200, request(line, SESSION, "2", ""));
     }
 
     /** On a full disk, the failure is recorded without its error text. */
@@ -121,18 +122,16 @@ class NumberedRequestTest {
         lone.queue().send("first");
         String nack = "POST /queues/orders/deliveries/" + lone.queue().lease().receipt() + "/nack?delay=0&error=late";
         lone.replica.full(fullAtFirst);
-        assertThat(request(nack, SESSION, "1", "").status()).isEqualTo(204);
+        assertStatus(204, request(nack, SESSION, "1", ""));
         assertThat(lone.queue().lease().deliveryCount()).isEqualTo(2);
         lone.replica.full(!fullAtFirst);
-        assertThat(request(nack, SESSION, "1", "").status()).isEqualTo(204);
+        assertStatus(204, request(nack, SESSION, "1", ""));
     }
 
     @Test
     void aRepeatedCommentIsStoredOnce() throws IOException {
         for (int i = 0; i < 2; i++) {
-            assertThat(request("POST /send", SESSION, "1", "{\"author\":\"Ada\"}")
-                            .status())
-                    .isEqualTo(201);
+            assertStatus(201, request("POST /send", SESSION, "1", "{\"author\":\"Ada\"}"));
         }
         assertThat(lone.node.queue(CommentRoutes.QUEUE, String.class).size()).isEqualTo(1);
     }
@@ -157,10 +156,10 @@ class NumberedRequestTest {
     @Test
     void malformedNumbersAreRejected() throws IOException {
         String send = "POST /queues/orders/messages";
-        assertThat(request(send, SESSION, null, "a").status()).isEqualTo(400);
-        assertThat(request(send, null, "1", "a").status()).isEqualTo(400);
-        assertThat(request(send, "short", "1", "a").status()).isEqualTo(400);
-        assertThat(request(send, SESSION, "0", "a").status()).isEqualTo(400);
+        assertStatus(400, request(send, SESSION, null, "a"));
+        assertStatus(400, request(send, null, "1", "a"));
+        assertStatus(400, request(send, "short", "1", "a"));
+        assertStatus(400, request(send, SESSION, "0", "a"));
         assertThat(request(send, SESSION, "7", "a").text())
                 .as("a session starts at 1, and retrying does not help")
                 .contains(SESSION_OVER);

@@ -1,5 +1,6 @@
 package io.raftqueue.http;
 
+import static io.raftqueue.http.RawHttp.assertStatus;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -49,7 +50,7 @@ class OutcomeRoutesTest extends ServedNodeFixture {
     }
 
     private static String text(RawHttp.RawResponse response) {
-        assertThat(response.status()).as(response.text()).isEqualTo(200);
+        assertStatus(200, response);
         return response.text().strip().replace('"', '\'');
     }
 
@@ -90,7 +91,7 @@ class OutcomeRoutesTest extends ServedNodeFixture {
             null                                        | 204 | ``
             """)
     void anAckStoresItsResult(String body, int status, String fields) throws IOException {
-        assertThat(request(leaseForAck(), body).status()).isEqualTo(status);
+        assertStatus(status, request(leaseForAck(), body));
 
         assertThat(outcome(""))
                 .isEqualTo(state("done", fields))
@@ -101,12 +102,10 @@ class OutcomeRoutesTest extends ServedNodeFixture {
     void aRefusedResultLeavesTheLeaseAndARetryChangesNothing() throws IOException {
         String ack = leaseForAck();
         String sends = "'sends':[{'queue':'" + name + "-next','payload':1}]}";
-        assertThat(request(ack, "{'result':'" + "x".repeat(1 << 20) + "'," + sends)
-                        .status())
-                .isEqualTo(413);
+        assertStatus(413, request(ack, "{'result':'" + "x".repeat(1 << 20) + "'," + sends));
         assertThat(request(ack, "{'resultBase64':'!'}").text()).contains("resultBase64 is not Base64");
         assertThat(request(ack, "{'result':1,'error':2}").text()).contains("is not a field of an ack");
-        assertThat(request(ack, "{'result':1}", UNPROCESSED).status()).isEqualTo(400);
+        assertStatus(400, request(ack, "{'result':1}", UNPROCESSED));
         assertThat(outcome("?wait=1ms")).isEqualTo(state("leased", ",'deliveryCount':1"));
 
         assertThat(text(request(ack, "{'result':1," + sends))).isEqualTo(text(request(ack, "{'result':2," + sends)));
@@ -130,7 +129,7 @@ class OutcomeRoutesTest extends ServedNodeFixture {
     void aResultInAnotherFormIsRefusedWithTheRightOne(String body) throws IOException {
         RawHttp.RawResponse refusal = request(leaseForAck(), body);
 
-        assertThat(refusal.status()).isEqualTo(400);
+        assertStatus(400, refusal);
         assertThat(refusal.text()).contains("nothing was acknowledged", "{\\\"result\\\":");
         assertThat(outcome("")).isEqualTo(state("leased", ",'deliveryCount':1"));
     }
@@ -146,8 +145,7 @@ class OutcomeRoutesTest extends ServedNodeFixture {
                 "{'receipts':[{'receipt':" + receipt + ",'result':1}]}")) {
             assertThat(request(ack, body).text()).contains("\"status\":400", "a result needs an ack of its own");
         }
-        assertThat(request(ack, "{" + receipts + "}", "Raftqueue-Outcome: dead").status())
-                .isEqualTo(400);
+        assertStatus(400, request(ack, "{" + receipts + "}", "Raftqueue-Outcome: dead"));
         assertThat(outcome("")).isEqualTo(state("leased", ",'deliveryCount':1"));
 
         text(request(ack, "{" + receipts + "}", UNPROCESSED));
@@ -192,11 +190,8 @@ class OutcomeRoutesTest extends ServedNodeFixture {
         assertThat(text(request("GET " + path + "/messages:outcome?key=other", "")))
                 .isEqualTo("{'state':'unknown'}");
         assertThat(request("GET " + path + "/messages:outcome", "").text()).contains("key is missing");
-        assertThat(request("GET " + path + "/messages:outcome?key=", "").status())
-                .isEqualTo(400);
-        assertThat(request("GET " + path + "-no/messages/1/outcome?wait=10m", "")
-                        .status())
-                .isEqualTo(404);
+        assertStatus(400, request("GET " + path + "/messages:outcome?key=", ""));
+        assertStatus(404, request("GET " + path + "-no/messages/1/outcome?wait=10m", ""));
         jobs.changeSettings(Map.of("keepOutcomes", "0"));
         assertThat(request("GET " + path + "/messages/1/outcome", "").text())
                 .contains("\"status\":400", "keepOutcomes");
@@ -228,7 +223,7 @@ class OutcomeRoutesTest extends ServedNodeFixture {
                 HttpAdapter.builder(node).address("localhost:0").access(file).start();
         try (RawHttp waiting = startWaiting(guarded, "Authorization: Bearer " + revoked + "\r\n")) {
             Files.writeString(file, withoutRevoked);
-            assertThat(waiting.read().status()).isEqualTo(401);
+            assertStatus(401, waiting.read());
             await().until(() -> guarded.inFlightCount() == 0);
             try (RawHttp other = startWaiting(guarded, "Authorization: Bearer " + kept + "\r\n")) {
                 // The request is counted before it is admitted, and a later read shows that its own first one is over.

@@ -1,5 +1,8 @@
 package io.raftqueue.http;
 
+import io.raftqueue.simulation.Resources;
+import org.junit.jupiter.api.AutoClose;
+import static io.raftqueue.http.RawHttp.assertStatus;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -22,7 +25,10 @@ import org.junit.jupiter.api.io.TempDir;
 class PreferModeRolesTest {
     private static final String COUNTER = "raftqueue_http_unprepared_total{why=\"tokenless\"} ";
 
-    private final RaftNode node = RaftNode.temporary();
+    @AutoClose
+    private final Resources resources = new Resources();
+
+    private final RaftNode node = resources.add(RaftNode.temporary());
     private HttpAdapter http;
     private String operator;
     private String sender;
@@ -34,18 +40,12 @@ class PreferModeRolesTest {
         operator = AccessFile.addToken(access, "ops", List.of("admin"));
         sender = AccessFile.addToken(access, "shop", List.of("send", "orders"));
         owner = AccessFile.addToken(access, "owner", List.of("admin", "orders"));
-        http = HttpAdapter.builder(node)
+        http = resources.add(HttpAdapter.builder(node)
                 .address("localhost:0")
                 .tls(Https.tls().prefer())
                 .access(access)
-                .start();
+                .start());
         node.queue("other", PayloadCodec.string()).send("m");
-    }
-
-    @AfterEach
-    void close() {
-        http.close();
-        node.close();
     }
 
     @Test
@@ -75,16 +75,14 @@ class PreferModeRolesTest {
         String sends = """
                 {"sends":[{"queue":"orders","payload":1},{"queue":"a","payload":2},{"queue":"b","payload":3}]}""";
 
-        assertThat(request("POST /messages", sender, sends).status()).isEqualTo(201);
+        assertStatus(201, request("POST /messages", sender, sends));
 
         assertThat(counted()).isEqualTo(1);
     }
 
     @Test
     void deadLetterQueueWithoutTheSendRoleIsCounted() throws IOException {
-        assertThat(request("PUT /queues/orders", owner, "{\"deadLetterQueue\":\"other\"}")
-                        .status())
-                .isEqualTo(201);
+        assertStatus(201, request("PUT /queues/orders", owner, "{\"deadLetterQueue\":\"other\"}"));
 
         assertThat(counted()).isEqualTo(1);
     }

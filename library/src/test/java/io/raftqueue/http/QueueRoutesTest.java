@@ -1,5 +1,6 @@
 package io.raftqueue.http;
 
+import static io.raftqueue.http.RawHttp.assertStatus;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -48,12 +49,12 @@ class QueueRoutesTest extends ServedNodeFixture {
         List<String> headers = sent.equals("-") ? List.of() : List.of("Content-Type: " + sent);
 
         var response = request("POST /queues/any/messages", headers, body);
-        assertThat(response.status()).isEqualTo(201);
+        assertStatus(201, response);
         assertThat(response.text()).isEqualTo("{\"id\":\"1\"}\n");
         assertCanBeSentAgainAsShown();
         for (String line : List.of("GET /queues/any/messages", "POST /queues/any/receive")) {
             var received = request(line, List.of(), line.startsWith("POST") ? "" : null);
-            assertThat(received.status()).isEqualTo(200);
+            assertStatus(200, received);
             assertThat(received.text())
                     .startsWith("{\"messages\":[{\"id\":\"1\",\"sentAt\":\"20")
                     .contains("\"contentType\":\"" + kept + "\"")
@@ -70,9 +71,7 @@ class QueueRoutesTest extends ServedNodeFixture {
                 again.set(field, shown.get(field));
             }
         }
-        assertThat(request("POST /queues/again/messages:batch", List.of(), "{\"messages\":[" + again + "]}")
-                        .status())
-                .isEqualTo(201);
+        assertStatus(201, request("POST /queues/again/messages:batch", List.of(), "{\"messages\":[" + again + "]}"));
         again.fieldNames()
                 .forEachRemaining(field ->
                         assertThat(firstMessage("again").get(field)).as(field).isEqualTo(shown.get(field)));
@@ -141,7 +140,7 @@ class QueueRoutesTest extends ServedNodeFixture {
     void batchIsAtomic() throws IOException {
         var batch =
                 request("POST /queues/orders/messages:batch", List.of(), "[1, {\"a\":[\"],[\"]}, \"x,\\\"y\", [] ]");
-        assertThat(batch.status()).isEqualTo(201);
+        assertStatus(201, batch);
         assertThat(batch.text()).isEqualTo("{\"ids\":[\"1\",\"2\",\"3\",\"4\"]}\n");
 
         var received = request("POST /queues/orders/receive?max=10", List.of(), "");
@@ -154,9 +153,7 @@ class QueueRoutesTest extends ServedNodeFixture {
         assertThat(request("POST /queues/orders/messages:batch", List.of(), "[]")
                         .text())
                 .isEqualTo("{\"ids\":[]}\n");
-        assertThat(request("POST /queues/orders/messages:batch", List.of(), "{}")
-                        .status())
-                .isEqualTo(400);
+        assertStatus(400, request("POST /queues/orders/messages:batch", List.of(), "{}"));
     }
 
     @Test
@@ -167,8 +164,8 @@ class QueueRoutesTest extends ServedNodeFixture {
             String value = ":" + limit + "}";
             var messages = threads.submit(() -> request("PUT /queues/orders", List.of(), "{\"maxMessages\"" + value));
             var bytes = threads.submit(() -> request("PUT /queues/orders", List.of(), "{\"maxBytes\"" + value));
-            assertThat(messages.get().status()).isEqualTo(204);
-            assertThat(bytes.get().status()).isEqualTo(204);
+            assertStatus(204, messages.get());
+            assertStatus(204, bytes.get());
             assertThat(node.queueStats("orders").settings()).isEqualTo(new QueueSettings(limit, limit));
         }
         threads.shutdown();
@@ -176,19 +173,13 @@ class QueueRoutesTest extends ServedNodeFixture {
 
     @Test
     void queueLifecycle() throws IOException {
-        assertThat(request("PUT /queues/orders", List.of(), "{\"maxMessages\":1}")
-                        .status())
-                .isEqualTo(201);
-        assertThat(request("PUT /queues/orders", List.of("If-Match: \"1\""), "{\"maxMessages\":9}")
-                        .status())
-                .isEqualTo(412);
-        assertThat(request("PUT /queues/orders", List.of(), "{\"maxMessages\":2}")
-                        .status())
-                .isEqualTo(204);
+        assertStatus(201, request("PUT /queues/orders", List.of(), "{\"maxMessages\":1}"));
+        assertStatus(412, request("PUT /queues/orders", List.of("If-Match: \"1\""), "{\"maxMessages\":9}"));
+        assertStatus(204, request("PUT /queues/orders", List.of(), "{\"maxMessages\":2}"));
         request("POST /queues/orders/messages", List.of(), "1");
         request("POST /queues/orders/messages", List.of(), "2");
         var full = request("POST /queues/orders/messages", List.of(), "3");
-        assertThat(full.status()).isEqualTo(429);
+        assertStatus(429, full);
         assertThat(full.text()).contains("not-applied:queue-full");
 
         assertThat(request("GET /queues/orders", List.of(), null).text())
@@ -198,10 +189,9 @@ class QueueRoutesTest extends ServedNodeFixture {
         assertThat(request("GET /queues", List.of(), null).text()).startsWith("{\"queues\":[{\"name\":\"orders\",");
         assertThat(request("DELETE /queues/orders/messages", List.of(), null).text())
                 .isEqualTo("{\"purged\":2}\n");
-        assertThat(request("POST /queues/orders/receive", List.of(), "").status())
-                .isEqualTo(204);
-        assertThat(request("DELETE /queues/orders", List.of(), null).status()).isEqualTo(204);
-        assertThat(request("DELETE /queues/orders", List.of(), null).status()).isEqualTo(404);
+        assertStatus(204, request("POST /queues/orders/receive", List.of(), ""));
+        assertStatus(204, request("DELETE /queues/orders", List.of(), null));
+        assertStatus(404, request("DELETE /queues/orders", List.of(), null));
     }
 
     @ParameterizedTest
@@ -224,13 +214,13 @@ class QueueRoutesTest extends ServedNodeFixture {
     void invalidRequestsAreRejected(String line, int status) throws IOException {
         var response = request(line, List.of(), line.startsWith("PUT") ? "{\"colour\":3}" : "");
 
-        assertThat(response.status()).isEqualTo(status);
+        assertStatus(status, response);
         assertThat(response.header("Content-Type")).isEqualTo("application/problem+json");
         assertThat(node.queues()).isEmpty();
     }
 
     @Test
     void snapshotCanBeRequested() throws IOException {
-        assertThat(request("POST /snapshot", List.of(), "").status()).isEqualTo(204);
+        assertStatus(204, request("POST /snapshot", List.of(), ""));
     }
 }

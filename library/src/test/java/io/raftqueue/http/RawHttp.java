@@ -1,5 +1,6 @@
 package io.raftqueue.http;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -79,6 +80,11 @@ public final class RawHttp implements AutoCloseable {
             }
             return http.read(requestLine.startsWith("HEAD"));
         }
+    }
+
+    /** Asserts the status of a response, and shows its body if it differs. */
+    public static void assertStatus(int expected, RawResponse response) {
+        assertThat(response.status()).as(response::text).isEqualTo(expected);
     }
 
     public void write(String text) throws IOException {

@@ -1,5 +1,6 @@
 package io.raftqueue.http;
 
+import static io.raftqueue.http.RawHttp.assertStatus;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.RaftNode;
@@ -40,7 +41,7 @@ class ReadAsTest extends ServedNodeFixture {
         """)
     void responseReportsHowBodyWasParsed(String route, String type, String body, String readAs) throws IOException {
         RawHttp.RawResponse response = request("POST /queues/q/" + route, List.of("Content-Type: " + type), body);
-        assertThat(response.status()).isEqualTo(201);
+        assertStatus(201, response);
         assertThat(response.header("Read-As")).startsWith(readAs);
         assertThat(response.header("Read-As").contains("note=")).isEqualTo(readAs.contains("note="));
     }
@@ -48,7 +49,7 @@ class ReadAsTest extends ServedNodeFixture {
     @Test
     void aCommentNamesWhatWasDropped() throws IOException {
         RawHttp.RawResponse response = request("POST /send", List.of(), "{\"m\\u0000\\r\\nX: \\\"é\":1,\"Data\":{}}");
-        assertThat(response.status()).isEqualTo(201);
+        assertStatus(201, response);
         assertThat(response.header("Read-As"))
                 .isEqualTo("comment; note=\"dropped \\\"m???X: \\\"?\\\", \\\"Data\\\";"
                         + " POST /queues/default/messages takes any message\"");
@@ -119,7 +120,7 @@ class ReadAsTest extends ServedNodeFixture {
         RawHttp.RawResponse response =
                 request("POST /queues/q/messages", List.of("Message-Header: kind=a", "Message-Headers: " + value), "x");
 
-        assertThat(response.status()).isEqualTo(400);
+        assertStatus(400, response);
         assertThat(response.text()).contains("Message-Headers");
     }
 
@@ -145,9 +146,7 @@ class ReadAsTest extends ServedNodeFixture {
     void keyedSendWithOtherHeadersIsStillRejected() throws IOException {
         request("POST /queues/q/messages", List.of("Idempotency-Key: k", "Message-Header: a=1, b=2"), "x");
 
-        assertThat(request("POST /queues/q/messages", List.of("Idempotency-Key: k", "Message-Header: a=1, b=3"), "x")
-                        .status())
-                .isEqualTo(422);
+        assertStatus(422, request("POST /queues/q/messages", List.of("Idempotency-Key: k", "Message-Header: a=1, b=3"), "x"));
     }
 
     @Test

@@ -1,5 +1,7 @@
 package io.raftqueue.http;
 
+import io.raftqueue.simulation.Resources;
+import org.junit.jupiter.api.AutoClose;
 import io.raftqueue.simulation.Proxies;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -30,16 +32,13 @@ class ReleaseRetryTest {
     private final Queue<RuntimeException> failures = new ArrayDeque<>(
             List.of(new StorageFullException("the disk is full"), new OutcomeUnknownException("the answer is lost")));
 
-    private final RaftNode node = RaftNode.temporary();
-    private final HttpAdapter http = HttpAdapter.builder(failing(RaftNode.class, node))
-            .address("localhost:0")
-            .start();
+    @AutoClose
+    private final Resources resources = new Resources();
 
-    @AfterEach
-    void close() {
-        http.close();
-        node.close();
-    }
+    private final RaftNode node = resources.add(RaftNode.temporary());
+    private final HttpAdapter http = resources.add(HttpAdapter.builder(failing(RaftNode.class, node))
+            .address("localhost:0")
+            .start());
 
     private <V> V failing(Class<V> type, V real) {
         return Proxies.of(type, (proxy, method, arguments) -> {

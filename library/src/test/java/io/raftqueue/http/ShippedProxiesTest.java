@@ -1,5 +1,6 @@
 package io.raftqueue.http;
 
+import static io.raftqueue.http.RawHttp.assertStatus;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -77,7 +78,7 @@ class ShippedProxiesTest {
         node.configureQueue("orders", settings -> settings).join(); // a receive from a missing queue gets 404
         var receiver = new RawHttp(address);
         receiver.write("POST /queues/orders/receive?wait=10m HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n");
-        await().atMost(TIMEOUT).until(() -> fixture.waiting("orders") == 1);
+        await().until(() -> fixture.waiting("orders") == 1);
         return receiver;
     }
 
@@ -95,7 +96,7 @@ class ShippedProxiesTest {
         start(file);
         beginLongPoll().close();
 
-        await().atMost(TIMEOUT).until(() -> fixture.waiting("orders") == 0);
+        await().until(() -> fixture.waiting("orders") == 0);
         assertThat(send("order 1")).isEqualTo(201);
         assertThat(stored()).contains("order 1");
     }
@@ -144,9 +145,7 @@ class ShippedProxiesTest {
         start(file);
         String batch = Collections.nCopies(30, '"' + "x".repeat(100_000) + '"').toString();
 
-        assertThat(RawHttp.once(address, "POST /queues/orders/messages:batch", batch)
-                        .status())
-                .isEqualTo(201);
+        assertStatus(201, RawHttp.once(address, "POST /queues/orders/messages:batch", batch));
     }
 
     @ParameterizedTest
@@ -170,11 +169,9 @@ class ShippedProxiesTest {
     void webUiCanPostAndOtherSitesCannot(String file) throws IOException {
         start(file);
 
-        assertThat(postFromBrowser("Origin: https://" + address).status()).isEqualTo(201);
-        assertThat(postFromBrowser("Origin: https://" + address, "Sec-Fetch-Site: same-origin")
-                        .status())
-                .isEqualTo(201);
-        assertThat(postFromBrowser("Origin: https://other.example").status()).isEqualTo(403);
+        assertStatus(201, postFromBrowser("Origin: https://" + address));
+        assertStatus(201, postFromBrowser("Origin: https://" + address, "Sec-Fetch-Site: same-origin"));
+        assertStatus(403, postFromBrowser("Origin: https://other.example"));
     }
 
     /** By default, nginx replaces Host with the name of its upstream block. */
@@ -189,7 +186,7 @@ class ShippedProxiesTest {
                 postFromBrowser(origin),
                 postFromBrowser(origin, "Sec-Fetch-Site: same-origin"),
                 postFromBrowser("Sec-Fetch-Site: none"))) {
-            assertThat(response.status()).isEqualTo(403);
+            assertStatus(403, response);
             assertThat(response.text())
                     .contains("proxy_set_header Host $http_host")
                     .doesNotContain("the browser used");

@@ -1,5 +1,6 @@
 package io.raftqueue.http;
 
+import static io.raftqueue.http.RawHttp.assertStatus;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
@@ -66,7 +67,7 @@ class TopicsTest extends ServedNodeFixture {
 
     private static JsonNode get(String path) throws IOException {
         RawHttp.RawResponse response = request("GET " + path, "");
-        assertThat(response.status()).as(response.text()).isEqualTo(200);
+        assertStatus(200, response);
         return new ObjectMapper().readTree(response.body());
     }
 
@@ -170,7 +171,7 @@ class TopicsTest extends ServedNodeFixture {
                         "POST /queues/source/deliveries/"
                                 + local("source").lease().receipt() + "/ack",
                         sends))) {
-            assertThat(refused.status()).isEqualTo(429);
+            assertStatus(429, refused);
             assertThat(refused.text()).contains("queue-full", "subscriber " + billing + " of topic " + name);
         }
     }
@@ -178,16 +179,13 @@ class TopicsTest extends ServedNodeFixture {
     @Test
     void subscriptionsAreWrittenListedAndDeletedOverHttp() throws IOException {
         String one = path + "/subscriptions/" + billing;
-        assertThat(request("GET " + path + "/subscriptions", "").status()).isEqualTo(404);
-        assertThat(request("PUT " + one, "").status()).isEqualTo(201);
-        assertThat(request("PUT " + one, "{'filter':null,'dropWhenFull':null}").status())
-                .isEqualTo(204);
+        assertStatus(404, request("GET " + path + "/subscriptions", ""));
+        assertStatus(201, request("PUT " + one, ""));
+        assertStatus(204, request("PUT " + one, "{'filter':null,'dropWhenFull':null}"));
         String filter =
                 "{'type':['paid',' a*'],'tier':2,'vip':true,'region':{'prefix':'eu-'},'test':[{'exists':false}],"
                         + "'id':[{'exists':true}]}";
-        assertThat(request("PUT " + one, "{'filter':" + filter + ",'dropWhenFull':true}")
-                        .status())
-                .isEqualTo(204);
+        assertStatus(204, request("PUT " + one, "{'filter':" + filter + ",'dropWhenFull':true}"));
         request("POST " + path + "/messages", "yes", "Message-Header: type=paid, tier=2, vip=true, region=eu-1, id=7");
         request("POST " + path + "/messages", "no");
 
@@ -196,14 +194,13 @@ class TopicsTest extends ServedNodeFixture {
                 + "'backlog':1,'forwarded':1,'dropped':0,'refused':0,'blocking':false,'dropping':false}";
         String listing = "{'published':2,'unmatched':1,'subscriptions':[" + listed + "]}";
         assertThat(get(path + "/subscriptions")).hasToString(listing.replace('\'', '"'));
-        assertThat(request("PUT " + one, listed).status()).isEqualTo(204);
-        assertThat(request("POST " + path + "/subscriptions:convert", listing).status())
-                .isEqualTo(204);
+        assertStatus(204, request("PUT " + one, listed));
+        assertStatus(204, request("POST " + path + "/subscriptions:convert", listing));
         assertThat(get(one)).hasToString(listed.replace('\'', '"'));
 
-        assertThat(request("DELETE " + one, "").status()).isEqualTo(204);
-        assertThat(request("DELETE " + one, "").status()).isEqualTo(404);
-        assertThat(request("GET " + one, "").status()).isEqualTo(404);
+        assertStatus(204, request("DELETE " + one, ""));
+        assertStatus(404, request("DELETE " + one, ""));
+        assertStatus(404, request("GET " + one, ""));
         assertThat(get(path + "/subscriptions").path("subscriptions")).isEmpty();
         assertThat(stored(billing)).containsExactly("yes");
     }
@@ -234,7 +231,7 @@ class TopicsTest extends ServedNodeFixture {
     void aBadRequestChangesNothing(String method, String suffix, String body, String cause) throws IOException {
         RawHttp.RawResponse refused = request(method + " " + path + "/subscriptions" + suffix, body);
 
-        assertThat(refused.status()).isEqualTo(400);
+        assertStatus(400, refused);
         assertThat(refused.text()).contains(cause);
         assertThat(node.queues()).isEmpty();
     }

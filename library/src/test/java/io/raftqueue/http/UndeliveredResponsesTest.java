@@ -1,5 +1,7 @@
 package io.raftqueue.http;
 
+import io.raftqueue.simulation.Resources;
+import org.junit.jupiter.api.AutoClose;
 import io.raftqueue.simulation.Proxies;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -23,9 +25,12 @@ import org.junit.jupiter.api.Timeout;
 /** Messages whose response was not delivered completely return to their original positions. Uses a real node. */
 @Timeout(180)
 class UndeliveredResponsesTest {
-    private final RaftNode node = RaftNode.temporary();
+    @AutoClose
+    private final Resources resources = new Resources();
+
+    private final RaftNode node = resources.add(RaftNode.temporary());
     private final RaftQueue<String> queue = node.queue("q", PayloadCodec.string());
-    private final HttpAdapter http = serve(intercepted(RaftNode.class, node)).start();
+    private final HttpAdapter http = resources.add(serve(intercepted(RaftNode.class, node)).start());
 
     /** Applied to each take of the server, on its I/O thread. */
     private volatile UnaryOperator<CompletableFuture<?>> onTake = take -> take;
@@ -33,12 +38,6 @@ class UndeliveredResponsesTest {
     /** Overridden for TLS. */
     HttpAdapterBuilder serve(RaftNode served) {
         return HttpAdapter.builder(served).address("localhost:0");
-    }
-
-    @AfterEach
-    void close() {
-        http.close();
-        node.close();
     }
 
     private <V> V intercepted(Class<V> type, V real) {

@@ -1,5 +1,6 @@
 package io.raftqueue.http;
 
+import static io.raftqueue.http.RawHttp.assertStatus;
 import io.raftqueue.simulation.Proxies;
 import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -29,33 +30,17 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** The HTTP adapter on an application's wrapper of a real node. */
-class WrappedNodeTest {
-    @AutoClose
-    private static RaftNode node;
-
-    private final String name = "q" + UUID.randomUUID();
-    private final String path = "/queues/" + name;
+class WrappedNodeTest extends ServedNodeFixture {
     private final RaftQueue<String> jobs = node.queue(name, PayloadCodec.string());
     private final List<String> calls = new CopyOnWriteArrayList<>();
-    private HttpAdapter http;
+
+    @AutoClose
+    private HttpAdapter wrapped;
 
     enum Wrapper {
         FORWARDS_ALL,
         HIDES_UNWRAP,
         DECORATES_HANDLES
-    }
-
-    @BeforeAll
-    static void start() throws InterruptedException {
-        node = TestNodes.temporary();
-        node.awaitReady(Duration.ofMinutes(1));
-    }
-
-    @AfterEach
-    void stopServing() {
-        if (http != null) {
-            http.close();
-        }
     }
 
     private <T> T wrap(Class<T> type, Object target, Wrapper kind) {
@@ -72,21 +57,21 @@ class WrappedNodeTest {
     }
 
     private void serve(Wrapper kind) {
-        http = HttpAdapter.builder(wrap(RaftNode.class, node, kind))
+        wrapped = HttpAdapter.builder(wrap(RaftNode.class, node, kind))
                 .address("localhost:0")
                 .start();
     }
 
-    private RawHttp.RawResponse request(String line, String body, String... headers) throws Exception {
+    private RawHttp.RawResponse throughWrapper(String line, String body, String... headers) throws Exception {
         return RawHttp.once(
-                http.address(),
+                wrapped.address(),
                 line + " HTTP/1.1",
                 List.of(headers),
                 body.replace('\'', '"').getBytes(StandardCharsets.UTF_8));
     }
 
     private RawHttp.RawResponse ackAsTaken() throws Exception {
-        return request(
+        return throughWrapper(
                 "POST " + path + "/deliveries/" + jobs.lease().receipt() + "/ack", "", "Raftqueue-Outcome: taken");
     }
 
@@ -97,7 +82,7 @@ class WrappedNodeTest {
         jobs.changeSettings(Map.of("keepOutcomes", "1h", "lease", "1h"));
         long id = jobs.send("job");
 
-        assertThat(ackAsTaken().status()).isEqualTo(status);
+        assertStatus(status, ackAsTaken());
         assertThat(jobs.outcome(id).state()).isEqualTo(state);
     }
 
@@ -110,7 +95,7 @@ class WrappedNodeTest {
         serve(Wrapper.FORWARDS_ALL);
         jobs.send("job");
 
-        request("PUT " + path, body);
+        throughWrapper("PUT " + path, body);
 
         assertThat(node.queueStats(name).settings().maxMessages() == 7)
                 .as("changed, after %s", calls)
@@ -121,14 +106,12 @@ class WrappedNodeTest {
     @EnumSource
     void theWrapperInterceptsWhatThePublicApiCanExpress(Wrapper kind) throws Exception {
         serve(kind);
-        assertThat(request("PUT " + path, "{'lease':'1h'}").status()).isEqualTo(201);
+        assertStatus(201, throughWrapper("PUT " + path, "{'lease':'1h'}"));
         assertThat(calls).contains("configureQueue");
-        assertThat(request("POST " + path + "/messages", "1", "Idempotency-Key: k")
-                        .status())
-                .isEqualTo(201);
+        assertStatus(201, throughWrapper("POST " + path + "/messages", "1", "Idempotency-Key: k"));
         assertThat(calls).contains(kind == Wrapper.DECORATES_HANDLES ? "sendAsync" : "queue");
-        assertThat(ackAsTaken().status()).isEqualTo(204);
-        assertThat(request("GET /metrics", "").text()).contains(name);
+        assertStatus(204, ackAsTaken());
+        assertThat(throughWrapper("GET /metrics", "").text()).contains(name);
         assertThat(calls).containsOnlyOnce("unwrap");
     }
 
@@ -138,10 +121,10 @@ class WrappedNodeTest {
         serve(kind);
         jobs.changeSettings(Map.of("timeToLive", "1h"));
         assertThat(List.of(
-                        request("PUT " + path, "{'keepOutcomes':'1h'}"),
-                        request("PUT " + path + "?extendWaiting=true", "{'timeToLive':'2h'}"),
-                        request("POST " + path + "/redrives?all=true", ""),
-                        request(
+                        throughWrapper("PUT " + path, "{'keepOutcomes':'1h'}"),
+                        throughWrapper("PUT " + path + "?extendWaiting=true", "{'timeToLive':'2h'}"),
+                        throughWrapper("POST " + path + "/redrives?all=true", ""),
+                        throughWrapper(
                                 "POST " + path + "/messages",
                                 "1",
                                 "Raftqueue-Session: " + name,
@@ -150,7 +133,7 @@ class WrappedNodeTest {
                     if (kind == Wrapper.FORWARDS_ALL) {
                         assertThat(response.status()).as(response.text()).isLessThan(300);
                     } else {
-                        assertThat(response.status()).isEqualTo(400);
+                        assertStatus(400, response);
                         assertThat(response.text()).contains("wrapper");
                     }
                 });
@@ -160,17 +143,16 @@ class WrappedNodeTest {
     void aForwardingWrapperShowsAndResetsEverySetting() throws Exception {
         serve(Wrapper.FORWARDS_ALL);
         jobs.changeSettings(Map.of("keepOutcomes", "1h"));
-        assertThat(request("GET " + path, "").text()).contains("keepOutcomes");
-        assertThat(request("PUT " + path, "{'keepOutcomes':'0s'}").status()).isEqualTo(204);
+        assertThat(throughWrapper("GET " + path, "").text()).contains("keepOutcomes");
+        assertStatus(204, throughWrapper("PUT " + path, "{'keepOutcomes':'0s'}"));
         assertThat(InternalNode.of(node).outcomeStats(name)).isNull();
     }
 
     @Test
     void noProtocolBypassesTheWrapper() throws Exception {
         serve(Wrapper.FORWARDS_ALL);
-        assertThat(request("POST /client", "").text()).contains("not-found", "bypass the wrapper");
-        assertThat(request("POST /", "{}", "X-Amz-Target: AmazonSQS.ListQueues").status())
-                .isEqualTo(405);
+        assertThat(throughWrapper("POST /client", "").text()).contains("not-found", "bypass the wrapper");
+        assertStatus(405, throughWrapper("POST /", "{}", "X-Amz-Target: AmazonSQS.ListQueues"));
     }
 
     @Test

@@ -59,7 +59,7 @@ class ActiveProblemsTest {
 
         String problemsOfOrders() throws JMException {
             var queue = new ObjectName("io.raftqueue:type=Queue,name=orders,node=" + bean.getKeyProperty("node"));
-            await().atMost(TIMEOUT).until(() -> SERVER.isRegistered(queue));
+            await().until(() -> SERVER.isRegistered(queue));
             return (String) SERVER.getAttribute(queue, "ActiveProblems");
         }
 
@@ -70,7 +70,7 @@ class ActiveProblemsTest {
         }
 
         void awaitBeginning(String id, String... causeAndRemedy) {
-            await().atMost(TIMEOUT).untilAsserted(() -> {
+            await().untilAsserted(() -> {
                 assertThat(problems()).contains(causeAndRemedy);
                 String[] lines = (String[]) SERVER.getAttribute(bean, "ActiveProblemsWrapped");
                 assertThat(lines).allMatch(line -> line.length() < 80);
@@ -83,7 +83,7 @@ class ActiveProblemsTest {
         }
 
         void awaitEnd(String id, String cause) {
-            await().atMost(TIMEOUT).untilAsserted(() -> {
+            await().untilAsserted(() -> {
                 assertThat(problems()).doesNotContain(cause);
                 assertThat(about(id))
                         .map(Notification::getType)
@@ -174,7 +174,7 @@ class ActiveProblemsTest {
             cluster.stop(1);
             Path file = damage(cluster.directory(1));
             RaftNode node = cluster.start(1);
-            await().atMost(TIMEOUT)
+            await()
                     .until(() -> !Files.exists(file) && node.status().figures().get(RepairFigures.DAMAGED_FILES) == 0);
 
             new Console(node).awaitEnd("damaged-files", "damaged");
@@ -198,7 +198,7 @@ class ActiveProblemsTest {
         }
         damage(directory);
         try (RaftNode node = builder.start()) {
-            await().atMost(TIMEOUT).until(() -> node.status().figures().get(RepairFigures.DAMAGED_FILES) > 0);
+            await().until(() -> node.status().figures().get(RepairFigures.DAMAGED_FILES) > 0);
             ((MemberNode) node).whenClosed(NodeBeans.register(node)::close);
             var console = new Console(node);
             console.awaitBeginning(
@@ -267,7 +267,7 @@ class ActiveProblemsTest {
             var release = new CountDownLatch(1);
             var unused = orders.subscribe(1, message -> release.await());
             try {
-                await().atMost(TIMEOUT).until(() -> node.queueStats("orders").leased() == 1);
+                await().until(() -> node.queueStats("orders").leased() == 1);
                 orders.changeSettings(Map.of("lease", "1m")); // the running lease stays, and so survives the skips
                 skipTimeUntil(node, () -> console.problemsOfOrders().contains("may hang"));
                 console.awaitBeginning(
@@ -285,7 +285,7 @@ class ActiveProblemsTest {
     }
 
     private static void skipTimeUntil(RaftNode node, Callable<Boolean> condition) {
-        await().atMost(TIMEOUT).until(() -> {
+        await().until(() -> {
             // Not TestClock, which would wait for the hanging handler each time.
             ((SkippingClock) ((MemberNode) node).clock()).skip(Duration.ofSeconds(10));
             return condition.call();

@@ -51,12 +51,12 @@ class ClusterBeansTest {
             cluster.queue(1).send("a");
             for (int node = 1; node <= 3; node++) {
                 ObjectName queue = orders(node);
-                await().atMost(TIMEOUT).until(() -> server.isRegistered(queue));
-                await().atMost(TIMEOUT)
+                await().until(() -> server.isRegistered(queue));
+                await()
                         .until(() -> server.getAttribute(queue, "Depth").equals(1L));
             }
             // Each node publishes its status periodically, and a pause may cause another election.
-            await().atMost(TIMEOUT).untilAsserted(() -> {
+            await().untilAsserted(() -> {
                 int current = cluster.awaitLeader();
                 for (int node = 1; node <= 3; node++) {
                     assertThat(server.getAttribute(name(node), "Leader")).isEqualTo(ClusterFixture.id(current));
@@ -70,7 +70,7 @@ class ClusterBeansTest {
             assertThat((double) server.getAttribute(name(1), "CommitP99Millis")).isPositive();
             assertThat((long) server.getAttribute(name(leader), "DiskFreeBytes"))
                     .isPositive();
-            await().atMost(TIMEOUT)
+            await()
                     .until(() ->
                             server.getAttribute(name(leader), "LogBytes").equals(logFiles(cluster.directory(leader))));
             assertThat(server.invoke(name(leader), "snapshot", null, null).toString())
@@ -93,7 +93,7 @@ class ClusterBeansTest {
         try (var cluster = ClusterFixture.started(directory, 3)) {
             int leader = cluster.awaitLeader();
             cluster.queue(leader).send("a");
-            await().atMost(TIMEOUT).until(() -> server.isRegistered(orders(leader)));
+            await().until(() -> server.isRegistered(orders(leader)));
             for (int node = 1; node <= 3; node++) {
                 if (node != leader) {
                     cluster.kill(node);
@@ -112,7 +112,7 @@ class ClusterBeansTest {
                 }
             }
             assertThat(slowest).hasSizeGreaterThan(30).allMatch(read -> read.getValue() < 50);
-            await().atMost(TIMEOUT)
+            await()
                     .until(() -> server.getAttribute(name(leader), "Ready").equals(false));
         }
     }
@@ -134,7 +134,7 @@ class ClusterBeansTest {
                     null,
                     null);
             assertThat(invoke("join", "node02", cluster.raftAddress(2))).isEqualTo("node02 is a voter");
-            await().atMost(TIMEOUT).until(() -> types.contains("io.raftqueue.members"));
+            await().until(() -> types.contains("io.raftqueue.members"));
             assertThatThrownBy(() -> invoke("remove", "node09"))
                     .isInstanceOf(RuntimeMBeanException.class)
                     .hasRootCauseInstanceOf(IllegalStateException.class)
@@ -146,9 +146,9 @@ class ClusterBeansTest {
                     .rootCause()
                     .hasMessageContaining("only the leader can transfer leadership, and the leader is node02");
             assertThat(invoke("remove", "node02")).isEqualTo("node02 is no member any more");
-            await().atMost(TIMEOUT)
+            await()
                     .until(() -> server.getAttribute(name(1), "Summary").equals("node01 Leader*"));
-            await().atMost(TIMEOUT)
+            await()
                     .untilAsserted(() -> assertThat(events.stream()
                                     .map(Notification::getMessage)
                                     .collect(Collectors.joining("; ")))

@@ -273,7 +273,7 @@ class ReleasedDirectoriesTest {
         try (RaftNode node = open(release + "-redrive")) {
             DeadLetters<Integer> dead = node.queue("orders", Integer.class).deadLetters();
 
-            await().atMost(Duration.ofMinutes(1))
+            await()
                     .until(() -> dead.redrives().get(0).state() == RedriveStatus.State.COMPLETED);
 
             assertThat(dead.redrives())
@@ -303,7 +303,7 @@ class ReleasedDirectoriesTest {
         try (RaftNode standby = startMember(4, ports);
                 RaftNode damaged = startMember(2, ports);
                 RaftNode intact = startMember(1, ports)) {
-            await().atMost(Duration.ofMinutes(1))
+            await()
                     .untilAsserted(() -> assertThat(standby.status().members())
                             .map(member -> member.id() + (member.voter() ? " votes" : ""))
                             .containsExactlyInAnyOrder("node01 votes", "node02 votes", "node03 votes", "node04"));

@@ -1,5 +1,6 @@
 package io.raftqueue.server;
 
+import org.junit.jupiter.api.AutoClose;
 import io.raftqueue.simulation.Proxies;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -32,29 +33,17 @@ import org.slf4j.LoggerFactory;
 class RoleLinesTest {
     private static final String REMOVED = "node01 was removed from cluster 3f2a: stop it";
 
+    @AutoClose("shutdownNow")
     private final ScheduledThreadPoolExecutor scheduler = new ScheduledThreadPoolExecutor(1);
-    private final Logger logger = (Logger) LoggerFactory.getLogger(RoleLogger.class);
-    private final ListAppender<ILoggingEvent> appender = new ListAppender<>();
+
+    @AutoClose
+    private final LoggedLines log = new LoggedLines(RoleLogger.class);
 
     /** Statuses that the node reports once each, before {@link #currentStatus}. */
     private final Queue<NodeStatus> transientStatuses = new ConcurrentLinkedQueue<>();
 
     private volatile boolean joining;
     private volatile NodeStatus currentStatus = status(Role.LEARNER, null, null, 0, 1);
-
-    @BeforeEach
-    void listen() {
-        appender.start();
-        logger.setLevel(Level.INFO);
-        logger.addAppender(appender);
-    }
-
-    @AfterEach
-    void tearDown() {
-        logger.detachAppender(appender);
-        logger.setLevel(null);
-        scheduler.shutdownNow();
-    }
 
     private static NodeStatus status(Role role, String cluster, String leader, int voters, int learners) {
         return status(role, cluster, leader, members(1, voters, learners), false);
@@ -88,12 +77,6 @@ class RoleLinesTest {
         var lines = new RoleLogger(node, scheduler, () -> joining);
         lines.start();
         return lines;
-    }
-
-    private List<String> logged() {
-        return List.copyOf(appender.list).stream()
-                .map(ILoggingEvent::getFormattedMessage)
-                .toList();
     }
 
     private void awaitSettled() {
@@ -132,9 +115,9 @@ class RoleLinesTest {
         assertThat(RoleLogger.describe(withoutSelf(true))).isEqualTo(REMOVED);
         currentStatus = withoutSelf(true);
         lines();
-        await().untilAsserted(() -> assertThat(logged()).containsExactly(REMOVED));
+        await().untilAsserted(() -> assertThat(log.messages()).containsExactly(REMOVED));
         awaitSettled();
-        assertThat(logged()).hasSize(1);
+        assertThat(log.messages()).hasSize(1);
     }
 
     /** A joining node replays configurations from before it joined. */
@@ -147,7 +130,7 @@ class RoleLinesTest {
         currentStatus = status(Role.LEARNER, "3f2a", "node02", 2, 1);
         lines.membersChanged(currentStatus.members());
         await().untilAsserted(() ->
-                assertThat(logged()).containsExactly("node01 is learner in cluster 3f2a (leader node02, 2 members)"));
+                assertThat(log.messages()).containsExactly("node01 is learner in cluster 3f2a (leader node02, 2 members)"));
     }
 
     /** It knows no members until its first snapshot has arrived. */
@@ -158,8 +141,8 @@ class RoleLinesTest {
 
         lines();
 
-        await().atMost(Duration.ofMinutes(1)).until(() -> scheduler.getCompletedTaskCount() >= 2);
-        assertThat(logged()).isEmpty();
+        await().until(() -> scheduler.getCompletedTaskCount() >= 2);
+        assertThat(log.messages()).isEmpty();
     }
 
     /** The node was removed and added again, and replays both changes in turn. */
@@ -172,9 +155,9 @@ class RoleLinesTest {
 
         lines.membersChanged(currentStatus.members());
 
-        await().until(() -> !logged().isEmpty());
+        await().until(() -> !log.messages().isEmpty());
         awaitSettled();
-        assertThat(logged()).containsExactly("node01 is learner in cluster 3f2a (leader node02, 2 members)");
+        assertThat(log.messages()).containsExactly("node01 is learner in cluster 3f2a (leader node02, 2 members)");
     }
 
     /** An operator who reads "stop it" would stop a node that is about to rejoin. */
@@ -185,9 +168,9 @@ class RoleLinesTest {
         currentStatus = withoutSelf(true);
         lines();
         await().until(() -> scheduler.getCompletedTaskCount() >= 3);
-        assertThat(logged()).isEmpty();
+        assertThat(log.messages()).isEmpty();
         joining = false;
-        await().untilAsserted(() -> assertThat(logged()).containsExactly(REMOVED));
+        await().untilAsserted(() -> assertThat(log.messages()).containsExactly(REMOVED));
     }
 
     /** Waits until the first check has run. */
@@ -201,7 +184,7 @@ class RoleLinesTest {
         try (var notices = new LoggedLines(ClusterEventLog.NOTICES)) {
             lines.diskTrouble("disk nearly full: 31 MiB free");
             lines.diskTrouble("the disk has enough space again: 33 MiB free");
-            assertThat(logged()).containsExactly("node01: disk nearly full: 31 MiB free");
+            assertThat(log.messages()).containsExactly("node01: disk nearly full: 31 MiB free");
             assertThat(notices.drain()).containsExactly("INFO node01: the disk has enough space again: 33 MiB free");
         }
     }

@@ -1,5 +1,7 @@
 package io.raftqueue.internal.node;
 
+import io.raftqueue.simulation.Resources;
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -36,29 +38,17 @@ import org.junit.jupiter.api.Timeout;
 class ClientClusterTest {
     private static final Duration SHORT = Duration.ofSeconds(2);
 
-    private final List<AutoCloseable> resources = new ArrayList<>();
-
-    @AfterEach
-    void close() throws Exception {
-        Collections.reverse(resources);
-        for (AutoCloseable resource : resources) {
-            resource.close();
-        }
-    }
-
-    private <T extends AutoCloseable> T closing(T resource) {
-        resources.add(resource);
-        return resource;
-    }
+    @AutoClose
+    private final Resources resources = new Resources();
 
     private RaftNode newCluster() throws InterruptedException {
-        RaftNode node = closing(TestNodes.temporary());
+        RaftNode node = resources.add(TestNodes.temporary());
         node.awaitReady(Duration.ofSeconds(60));
         return node;
     }
 
     private HttpAdapter serve(RaftNode node, String address) {
-        return closing(HttpAdapter.builder(node).address(address).start());
+        return resources.add(HttpAdapter.builder(node).address(address).start());
     }
 
     private static RaftQueue<String> jobs(QueueProvider provider) {
@@ -72,8 +62,8 @@ class ClientClusterTest {
         RaftNode replacement = newCluster();
         String address = "localhost:" + FreePorts.one();
         HttpAdapter oldHttp = serve(old, address);
-        RaftQueueClient client = closing(RaftQueueClient.builder().to(address).open());
-        RaftQueueClient other = closing(RaftQueueClient.builder()
+        RaftQueueClient client = resources.add(RaftQueueClient.builder().to(address).open());
+        RaftQueueClient other = resources.add(RaftQueueClient.builder()
                 .to(serve(replacement, "localhost:0").address())
                 .open());
         jobs(old).send("old");
@@ -101,7 +91,7 @@ class ClientClusterTest {
         RaftNode foreign = newCluster();
         String address = "localhost:" + FreePorts.one();
         HttpAdapter ownHttp = serve(own, address);
-        RaftQueue<String> queue = jobs(closing(RaftQueueClient.builder()
+        RaftQueue<String> queue = jobs(resources.add(RaftQueueClient.builder()
                 .to(address, serve(foreign, "localhost:0").address())
                 .open()));
         queue.send("before");
@@ -124,7 +114,7 @@ class ClientClusterTest {
         String address = "localhost:" + FreePorts.one();
         HttpAdapter http = serve(node, address);
         RaftNode view =
-                jobs(closing(RaftQueueClient.builder().to(address).open())).node();
+                jobs(resources.add(RaftQueueClient.builder().to(address).open())).node();
 
         await().until(() -> view.status().ready());
         assertThat(view.status().leaderId()).isEqualTo(node.id());
@@ -136,13 +126,13 @@ class ClientClusterTest {
 
     @Test
     void clientThatOnlySendsMovesToTheLeaderUnderAnyName() throws InterruptedException {
-        TestCluster cluster = closing(TestClusters.start(3));
+        TestCluster cluster = resources.add(TestClusters.start(3));
         int follower = cluster.leader() % 3 + 1;
         List<String> addresses = new ArrayList<>();
         var lastUsed = new AtomicInteger();
         for (int i = 0; i < 3; i++) {
             int number = (follower - 1 + i) % 3 + 1;
-            var proxy = closing(
+            var proxy = resources.add(
                     new FaultProxy(serve(cluster.node(number), "localhost:0").address()));
             proxy.faults(request -> {
                 if (request.bodyBytes() > 1_000) {
@@ -152,7 +142,7 @@ class ClientClusterTest {
             });
             addresses.add(proxy.address());
         }
-        RaftQueue<String> queue = jobs(closing(
+        RaftQueue<String> queue = jobs(resources.add(
                 RaftQueueClient.builder().to(addresses.toArray(String[]::new)).open()));
 
         await().until(() -> queue.send("m".repeat(1_000)) > 0 && lastUsed.get() == cluster.leader());

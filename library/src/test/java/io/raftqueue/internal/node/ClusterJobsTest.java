@@ -105,9 +105,9 @@ class ClusterJobsTest {
                     running.decrementAndGet();
                 });
             }
-            await().atMost(PATIENCE).until(() -> started.get() > messages / 3);
+            await().until(() -> started.get() > messages / 3);
             cluster.stop(leader);
-            await().atMost(PATIENCE)
+            await()
                     .until(() -> queue.node().queueStats("orders").acked() == messages);
         }
         assertThat(mostRunning).hasValueBetween(1, 3);
@@ -128,7 +128,7 @@ class ClusterJobsTest {
             queue.send("b");
             queue.lease().nack("no stock");
             queue.lease().reject("no address");
-            await().atMost(PATIENCE).until(() -> dead.size() == 1);
+            await().until(() -> dead.size() == 1);
             assertThat(queue.deadLetters().size()).isEqualTo(1);
 
             cluster.kill(leader);

@@ -1,5 +1,7 @@
 package io.raftqueue.internal.node;
 
+import io.raftqueue.simulation.Resources;
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -50,7 +52,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ManyListenersTest {
     private static final int QUEUES = 50;
 
-    private final Deque<AutoCloseable> resources = new ArrayDeque<>();
+    @AutoClose
+    private final Resources resources = new Resources();
+
     private final Queue<ClientRequest> requests = new ConcurrentLinkedQueue<>();
     private final Set<Integer> connections = ConcurrentHashMap.newKeySet();
     private final BlockingQueue<Integer> deliveryCounts = new LinkedBlockingQueue<>();
@@ -58,31 +62,19 @@ class ManyListenersTest {
     private volatile boolean full;
     private StubServer proxy;
 
-    @AfterEach
-    void close() throws Exception {
-        while (!resources.isEmpty()) {
-            resources.pop().close();
-        }
-    }
-
-    private <T extends AutoCloseable> T closing(T resource) {
-        resources.push(resource);
-        return resource;
-    }
-
     private RaftNode newCluster() throws InterruptedException {
-        RaftNode node = closing(TestNodes.temporary());
+        RaftNode node = resources.add(TestNodes.temporary());
         node.awaitReady(Duration.ofSeconds(60));
         return node;
     }
 
     private HttpAdapter serve(RaftNode node, String address) {
-        return closing(HttpAdapter.builder(node).address(address).start());
+        return resources.add(HttpAdapter.builder(node).address(address).start());
     }
 
     private RaftQueueClient connect(RaftNode node) {
         String address = serve(node, "localhost:0").address();
-        proxy = closing(StubServer.withRule((connection, bytes) -> {
+        proxy = resources.add(StubServer.withRule((connection, bytes) -> {
             ClientRequest request =
                     ClientRequest.decode(StubServer.bodyOf(bytes)).request();
             connections.add(connection);
@@ -96,7 +88,7 @@ class ManyListenersTest {
                     ? StubServer.proxyResponse(502)
                     : response;
         }));
-        return closing(RaftQueueClient.builder().to(proxy.address()).open());
+        return resources.add(RaftQueueClient.builder().to(proxy.address()).open());
     }
 
     private static RaftQueue<String> queue(QueueProvider provider, int number) {
@@ -201,7 +193,7 @@ class ManyListenersTest {
         assertFirstDeliveries(node, QUEUES - 1);
 
         full = false;
-        await().atMost(Duration.ofMinutes(1)).until(() -> {
+        await().until(() -> {
             requests.clear();
             assertFirstDeliveries(node, 0);
             return ownLeases() == 0;
@@ -224,15 +216,15 @@ class ManyListenersTest {
         String narrow = AccessFile.addToken(file, "narrow", List.of("receive", "q4*"));
         String withoutOld = Files.readString(file);
         var token = new AtomicReference<>(AccessFile.addToken(file, "old", List.of("receive")));
-        HttpAdapter http = closing(
+        HttpAdapter http = resources.add(
                 HttpAdapter.builder(node).address("localhost:0").access(file).start());
-        listen(closing(
+        listen(resources.add(
                 RaftQueueClient.builder().to(http.address()).token(token::get).open()));
         awaitListeners(node);
 
         token.set(narrow);
         Files.writeString(file, withoutOld);
-        await().atMost(Duration.ofMinutes(1)).until(() -> !((ReplicatedNode) node).hasWaitingConsumers("q0"));
+        await().until(() -> !((ReplicatedNode) node).hasWaitingConsumers("q0"));
         queue(node, 0).send("forbidden");
 
         assertFirstDeliveries(node, 40);
@@ -243,8 +235,8 @@ class ManyListenersTest {
     void listenersFailOver() throws Exception {
         RaftNode node = newCluster();
         HttpAdapter first = serve(node, "localhost:0");
-        FaultProxy link = closing(new FaultProxy(first.address()));
-        listen(closing(RaftQueueClient.builder()
+        FaultProxy link = resources.add(new FaultProxy(first.address()));
+        listen(resources.add(RaftQueueClient.builder()
                 .to(link.address(), serve(node, "localhost:0").address())
                 .open()));
         awaitListeners(node);
@@ -262,9 +254,9 @@ class ManyListenersTest {
     void listenersFollowAReplacedCluster() throws Exception {
         RaftNode old = newCluster();
         RaftNode replacement = newCluster();
-        FaultProxy link = closing(new FaultProxy(serve(old, "localhost:0").address()));
+        FaultProxy link = resources.add(new FaultProxy(serve(old, "localhost:0").address()));
         String newAddress = serve(replacement, "localhost:0").address();
-        listen(closing(RaftQueueClient.builder().to(link.address()).open()));
+        listen(resources.add(RaftQueueClient.builder().to(link.address()).open()));
         assertFirstDeliveries(old, QUEUES - 1);
         awaitListeners(old);
 
@@ -276,7 +268,7 @@ class ManyListenersTest {
 
     @Test
     void listenersUseTheReleasedWaitUntilAllMembersAreUpgraded() throws Exception {
-        SingleNodeFixture fixture = closing(new SingleNodeFixture());
+        SingleNodeFixture fixture = resources.add(new SingleNodeFixture());
         fixture.replica.formatLevel(9);
         listen(connect(fixture.node));
         assertFirstDeliveries(fixture.node, QUEUES - 5);

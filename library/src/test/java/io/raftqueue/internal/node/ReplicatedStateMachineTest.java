@@ -314,7 +314,7 @@ class ReplicatedStateMachineTest {
                 expected.add("q" + i + ": none to 2");
             }
             RaftQueue<byte[]> filler = first.queue("filler", PayloadCodec.bytes());
-            await().atMost(TIMEOUT).until(() -> {
+            await().until(() -> {
                 filler.sendAll(Collections.nCopies(10, new byte[1_000_000]));
                 queues(first).remove("filler");
                 queues(first).snapshot();

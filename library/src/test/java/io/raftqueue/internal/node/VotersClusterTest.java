@@ -243,7 +243,7 @@ class VotersClusterTest {
                     .forEach(node -> next.startAt(node, builder -> builder.members(list)));
             sendThroughAll(next);
 
-            await().atMost(TIMEOUT).until(() -> voters(next.node(4)), LISTED::equals);
+            await().until(() -> voters(next.node(4)), LISTED::equals);
             assertAllDelivered(next.node(1));
         }
     }
@@ -263,12 +263,12 @@ class VotersClusterTest {
             orders(busy).send("long");
             Worker worker = startJob(orders(busy), mayFinish);
             var drained = CompletableFuture.runAsync(worker::close, task -> new Thread(task).start());
-            await().atMost(TIMEOUT)
+            await()
                     .until(() -> ((ReplicatedNode) busy).workers.activity().drainNanos() > 0);
             var stopped = CompletableFuture.runAsync(
                     () -> stopTogether(cluster, IntStream.of(2, 3)), task -> new Thread(task).start());
 
-            await().atMost(TIMEOUT)
+            await()
                     .until(() -> stopped.isDone() || log.drain().toString().contains("keeps running"));
             boolean leftEarly = stopped.isDone();
             mayFinish.complete(null);
@@ -292,7 +292,7 @@ class VotersClusterTest {
 
             var closed = CompletableFuture.runAsync(owner::close, task -> new Thread(task).start());
             try {
-                await().atMost(TIMEOUT)
+                await()
                         .until(() -> node.voterStatus().members().get(0).closing());
             } finally {
                 mayFinish.complete(null);
@@ -371,7 +371,7 @@ class VotersClusterTest {
             started.complete(null);
             mayFinish.get();
         });
-        await().atMost(TIMEOUT).until(started::isDone);
+        await().until(started::isDone);
         return worker;
     }
 

@@ -134,7 +134,7 @@ class WorkerTest {
             assertThat(threads("seldom-handler")).isEmpty();
             seldom.send("a");
             await().until(() -> !handled.isEmpty() && worker.running() == 0);
-            await().atMost(Duration.ofSeconds(60))
+            await()
                     .until(() -> threads("seldom-handler").isEmpty());
         }
     }
@@ -485,7 +485,7 @@ class WorkerTest {
         Path output = directory.resolve("said");
         Process program = program(Waiting.class, output);
         try {
-            await().atMost(Duration.ofSeconds(60))
+            await()
                     .until(() -> Files.readString(output).contains("begins"));
             program.destroy();
             assertThat(program.waitFor(60, TimeUnit.SECONDS)).isTrue();

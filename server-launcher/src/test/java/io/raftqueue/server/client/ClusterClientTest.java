@@ -1,5 +1,7 @@
 package io.raftqueue.server.client;
 
+import io.raftqueue.simulation.Resources;
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -20,12 +22,8 @@ import org.junit.jupiter.api.Timeout;
 /** Tests which requests are retried, and on which server. */
 @Timeout(60)
 class ClusterClientTest {
-    private final List<StubServer> servers = new ArrayList<>();
-
-    @AfterEach
-    void stop() {
-        servers.forEach(StubServer::close);
-    }
+    @AutoClose
+    private final Resources servers = new Resources();
 
     /** Starts a server that counts requests and returns a fixed response. Status 0 closes the connection instead. */
     private HostPort server(AtomicInteger requests, int status, String body) {

@@ -77,7 +77,7 @@ class SecureCommandsTest {
                 orders.send(payload);
                 orders.leaseAsync(Duration.ofSeconds(30)).join().reject("no customer");
             }
-            await().atMost(Duration.ofSeconds(60)).until(() -> parked.size() == 1);
+            await().until(() -> parked.size() == 1);
             String error = new ObjectMapper()
                     .readTree(CommandRun.queue(environment, "errors", "orders").out())
                     .path("id")
@@ -123,14 +123,14 @@ class SecureCommandsTest {
                     runs.toString(),
                     done.toString()));
             try {
-                await().atMost(Duration.ofSeconds(60)).until(() -> Files.exists(runs));
+                await().until(() -> Files.exists(runs));
                 Path next = directory.resolve("access.new");
                 String fresh = AccessFile.addToken(next, "new", List.of("receive", "orders"));
                 Files.move(next, access, StandardCopyOption.ATOMIC_MOVE);
                 Files.writeString(token, fresh);
                 var revoked = new NodeClient(Duration.ofSeconds(30), new ClientCredentials(null, old));
                 HostPort address = HostPort.parse(http.address(), HostPort.Use.CONNECT);
-                await().atMost(Duration.ofSeconds(60))
+                await()
                         .until(() -> revoked.get(address, "/queues").status() == 401);
             } finally {
                 Files.createFile(done);
@@ -173,7 +173,7 @@ class SecureCommandsTest {
                         RUN_UNTIL_DONE,
                         runs.toString(),
                         done.toString()));
-                await().atMost(Duration.ofSeconds(60)).until(() -> Files.exists(runs));
+                await().until(() -> Files.exists(runs));
             } finally {
                 Files.copy(directory.resolve("new/ca.pem"), ca, StandardCopyOption.REPLACE_EXISTING);
                 Files.createFile(done);

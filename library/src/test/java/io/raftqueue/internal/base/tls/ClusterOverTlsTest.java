@@ -91,7 +91,7 @@ class ClusterOverTlsTest {
                 .raftAddress("localhost:" + ports.get(3))
                 .join("localhost:" + ports.get(1)));
         fourth.awaitReady(TIMEOUT);
-        await().atMost(TIMEOUT).until(() -> fourth.status().members().size() == 4);
+        await().until(() -> fourth.status().members().size() == 4);
         assertThat(fourth.queue("orders", PayloadCodec.bytes()).take()).hasSize(900_000);
         assertThat(fourth.status().figures())
                 .containsEntry(NodeFigure.PLAIN_CONNECTIONS.key(), 0.0)
@@ -107,7 +107,7 @@ class ClusterOverTlsTest {
             RaftNode untrusted = start(builder("node04", new TestAuthority("other").member("node04"))
                     .raftAddress("localhost:" + ports.get(3))
                     .join("localhost:" + ports.get(1)));
-            await().atMost(TIMEOUT)
+            await()
                     .untilAsserted(() -> assertThat(untrusted.status().notReady())
                             .singleElement()
                             .asString()
@@ -132,7 +132,7 @@ class ClusterOverTlsTest {
                 .jmx(false)
                 .raftAddress("localhost:" + ports.get(1))
                 .join("localhost:" + ports.get(0)));
-        await().atMost(TIMEOUT)
+        await()
                 .during(Duration.ofSeconds(3))
                 .until(() -> plain.status()
                         .notReady()
@@ -165,7 +165,7 @@ class ClusterOverTlsTest {
         }
         for (RaftNode node : nodes) {
             node.awaitReady(TIMEOUT);
-            await().atMost(TIMEOUT).until(() -> node.status().members().stream().allMatch(MemberStatus::reachable));
+            await().until(() -> node.status().members().stream().allMatch(MemberStatus::reachable));
         }
         assertThat(queue.size()).isEqualTo(9);
     }
@@ -245,11 +245,11 @@ class ClusterOverTlsTest {
                     }
                     return first;
                 })));
-        await().atMost(TIMEOUT).until(() -> calls.get() > 2);
+        await().until(() -> calls.get() > 2);
     }
 
     private static void awaitReload(LoggedLines log) {
-        await().atMost(TIMEOUT).until(() -> log.drain().stream().anyMatch(line -> line.contains(": reloaded, ")));
+        await().until(() -> log.drain().stream().anyMatch(line -> line.contains(": reloaded, ")));
     }
 
     private SSLContext context(TestAuthority.Issued issued) {

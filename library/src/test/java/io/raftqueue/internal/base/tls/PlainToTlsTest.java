@@ -90,7 +90,7 @@ class PlainToTlsTest {
     }
 
     private void awaitNoPlaintextConnections() {
-        await().atMost(TIMEOUT).until(() -> {
+        await().until(() -> {
             double plain = 0;
             for (RaftNode node : cluster.nodes()) {
                 plain += node.status().figures().get(NodeFigure.PLAIN_CONNECTIONS.key());
@@ -116,7 +116,7 @@ class PlainToTlsTest {
         stopped = true;
         senders.forEach(CompletableFuture::join); // fails if a send did
 
-        await().atMost(TIMEOUT).untilAsserted(() -> assertThat(states()).hasSize(1));
+        await().untilAsserted(() -> assertThat(states()).hasSize(1));
         assertThat(cluster.queue(1).size()).isEqualTo(sent.get());
     }
 

@@ -65,7 +65,7 @@ class ForeignClusterScenariosTest {
                 queue.send("kept");
                 oldCluster.start(2);
                 oldCluster.start(3);
-                await().atMost(TIMEOUT).until(() -> oldCluster.awaitLeader() > 1);
+                await().until(() -> oldCluster.awaitLeader() > 1);
                 assertKeepsServing(node, queue);
             }
         }

@@ -109,7 +109,7 @@ class JoinScenariosTest {
                             "node02=" + cluster.raftAddress(2),
                             "node05=" + cluster.raftAddress(1),
                             "node06=" + cluster.raftAddress(3)));
-            await().atMost(TIMEOUT)
+            await()
                     .untilAsserted(() -> assertThat(
                                     String.join("", waiting.status().notReady()))
                             .contains(
@@ -167,7 +167,7 @@ class JoinScenariosTest {
                     .directory(directory.resolve("another"))
                     .join(cluster.raftAddress(1))
                     .start()) {
-                await().atMost(TIMEOUT)
+                await()
                         .until(() -> duplicate
                                 .status()
                                 .notReady()

@@ -88,7 +88,7 @@ class LogSyncTest {
     }
 
     private static void awaitBlocked(Thread thread) {
-        await().atMost(TIMEOUT)
+        await()
                 .pollInterval(Duration.ofMillis(1))
                 .until(() -> thread.getState() == Thread.State.WAITING);
     }

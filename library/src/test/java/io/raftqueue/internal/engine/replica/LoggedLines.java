@@ -38,16 +38,23 @@ public final class LoggedLines implements AutoCloseable {
                 .toList();
     }
 
+    /** Returns the messages that {@link #drain} has not returned yet, without their levels. */
+    public List<String> messages() {
+        return events().stream().map(ILoggingEvent::getFormattedMessage).toList();
+    }
+
     /** Returns the exceptions of the lines that {@link #drain} has not returned yet. */
     public List<Throwable> causes() {
-        List<ILoggingEvent> events;
-        synchronized (lines) {
-            events = List.copyOf(lines.list);
-        }
-        return events.stream()
+        return events().stream()
                 .filter(line -> line.getThrowableProxy() != null)
                 .map(line -> ((ThrowableProxy) line.getThrowableProxy()).getThrowable())
                 .toList();
+    }
+
+    private List<ILoggingEvent> events() {
+        synchronized (lines) {
+            return List.copyOf(lines.list);
+        }
     }
 
     @Override

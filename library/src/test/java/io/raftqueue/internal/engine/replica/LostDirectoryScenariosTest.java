@@ -199,7 +199,7 @@ class LostDirectoryScenariosTest {
             awaitVoters(cluster.node(1), 2);
             cluster.startAt(2, builder -> builder.join(cluster.raftAddress(1)));
             for (int node : new int[] {1, 3}) {
-                await().atMost(TIMEOUT).until(() -> cluster.node(node).status().failed());
+                await().until(() -> cluster.node(node).status().failed());
                 assertThat(cluster.node(node).status().lastError())
                         .contains(ClusterFixture.id(node) + " belongs to cluster "
                                 + cluster.node(2).status().clusterId());
@@ -227,7 +227,7 @@ class LostDirectoryScenariosTest {
             RaftNode mistaken = cluster.bootstrap();
             cluster.start(2, builder -> builder);
             cluster.start(3, builder -> builder);
-            await().atMost(TIMEOUT).until(() -> mistaken.status().failed());
+            await().until(() -> mistaken.status().failed());
             assertThat(mistaken.status().lastError())
                     .contains("node01 belongs to cluster", "empty it, and start it without bootstrap()");
         }

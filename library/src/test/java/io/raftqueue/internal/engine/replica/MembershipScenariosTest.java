@@ -33,7 +33,7 @@ class MembershipScenariosTest {
     Path directory;
 
     private static void awaitSilent(RaftNode node, String id, Duration silence) {
-        await().atMost(TIMEOUT)
+        await()
                 .until(() -> node.status().members().stream()
                         .anyMatch(m -> m.id().equals(id)
                                 && m.lastContact() != null
@@ -53,7 +53,7 @@ class MembershipScenariosTest {
             // Send the request to the node that is being removed.
             RaftNode removed = cluster.node(leader);
             removed.remove(removed.id(), false, TIMEOUT).join();
-            await().atMost(TIMEOUT)
+            await()
                     .until(() -> removed.status().notReady().toString().contains("removed from cluster"));
             awaitVoters(via, 2);
             assertThatThrownBy(() -> removed.queue("orders", String.class).send("x"))
@@ -82,7 +82,7 @@ class MembershipScenariosTest {
             int leader = cluster.awaitLeader();
             RaftNode removed = cluster.node(cluster.follower());
             cluster.node(leader).remove(removed.id(), false, TIMEOUT).join();
-            await().atMost(TIMEOUT).until(() -> removed.status().removed());
+            await().until(() -> removed.status().removed());
             cluster.kill(leader);
             assertThatThrownBy(() -> removed.join("node09", "localhost:" + FreePorts.one(), Duration.ofSeconds(1))
                             .join())
@@ -114,7 +114,7 @@ class MembershipScenariosTest {
             // Keep it down until the leader stops trying to notify it.
             await().pollDelay(Duration.ofMillis(2500)).until(() -> true);
             RaftNode restarted = cluster.start(dead);
-            await().atMost(TIMEOUT)
+            await()
                     .untilAsserted(
                             () -> assertThat(restarted.status().notReady().toString())
                                     .contains(restarted.id() + " was removed from cluster"));
@@ -179,7 +179,7 @@ class MembershipScenariosTest {
             awaitVoters(cluster.node(1), 3);
             cluster.stop(2);
             cluster.start(2, builder -> builder.raftAddress(cluster.raftAddress(4)));
-            await().atMost(TIMEOUT)
+            await()
                     .untilAsserted(() -> assertThat(cluster.node(3).status().members())
                             .anyMatch(m ->
                                     m.id().equals("node02") && m.raftAddress().equals(cluster.raftAddress(4))));

@@ -57,7 +57,7 @@ class MovedMembersScenariosTest {
                     RaftNode second = startAt(cluster.raftAddress(one), cluster, other)) {
                 first.awaitReady(TIMEOUT);
                 second.awaitReady(TIMEOUT);
-                await().atMost(TIMEOUT)
+                await()
                         .until(() -> cluster.raftAddress(other).equals(recorded(second, first.id()))
                                 && cluster.raftAddress(one).equals(recorded(second, second.id())));
                 cluster.kill(leader);
@@ -93,7 +93,7 @@ class MovedMembersScenariosTest {
 
     private static void awaitRecorded(ClusterFixture cluster, int... nodes) {
         for (int node : nodes) {
-            await().atMost(TIMEOUT)
+            await()
                     .until(() -> cluster.raftAddress(node).equals(recorded(cluster.node(1), ClusterFixture.id(node))));
         }
     }

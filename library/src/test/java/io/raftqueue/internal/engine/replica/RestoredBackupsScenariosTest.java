@@ -65,7 +65,7 @@ class RestoredBackupsScenariosTest {
             TestFiles.copy(backup(node), cluster.directory(node));
         }
         // Terms are derived from the start time in seconds, and no real restore is as fast as this test.
-        await().atMost(TIMEOUT).until(() -> Instant.now().getEpochSecond() > term);
+        await().until(() -> Instant.now().getEpochSecond() > term);
         cluster.start(follower);
         cluster.start(leader);
         cluster.awaitLeader();
@@ -89,7 +89,7 @@ class RestoredBackupsScenariosTest {
         try (var cluster = ClusterFixture.started(directory.resolve("live"), 3)) {
             restoreTwo(cluster, wroteSnapshot, sentAfterwards);
             cluster.start(survivor);
-            await().atMost(TIMEOUT).until(() -> cluster.node(survivor).status().failed());
+            await().until(() -> cluster.node(survivor).status().failed());
             assertThat(cluster.node(survivor).status().lastError())
                     .contains("restored from older copies")
                     .contains("start this server with an empty one");
@@ -137,7 +137,7 @@ class RestoredBackupsScenariosTest {
             DataFiles.delete(cluster.directory(follower));
             TestFiles.copy(backup(follower), cluster.directory(follower));
             cluster.start(follower);
-            await().atMost(TIMEOUT)
+            await()
                     .until(() -> cluster.node(follower)
                             .status()
                             .notReady()

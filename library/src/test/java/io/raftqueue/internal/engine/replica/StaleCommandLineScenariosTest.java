@@ -53,7 +53,7 @@ class StaleCommandLineScenariosTest {
     }
 
     private static void awaitReason(RaftNode node, String... parts) {
-        await().atMost(TIMEOUT)
+        await()
                 .untilAsserted(() ->
                         assertThat(String.join("", node.status().notReady())).contains(parts));
     }

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.http.sqs;
 
+import static io.raftqueue.http.RawHttp.assertStatus;
 import org.junit.jupiter.api.AutoClose;
 import static io.raftqueue.internal.http.sqs.SqsCluster.assertFails;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -178,13 +179,11 @@ class SqsAccessTest {
         assertFails("RequestThrottled", slow::listQueues);
         // Celery exits if a receive gets a 403.
         String form = "Action=ReceiveMessage&QueueUrl=q";
-        assertThat(RawHttp.once(
+        assertStatus(503, RawHttp.once(
                                 address,
                                 "POST / HTTP/1.1",
                                 signed("slow", "/", form, Duration.ZERO, FORM),
-                                form.getBytes(UTF_8))
-                        .status())
-                .isEqualTo(503);
+                                form.getBytes(UTF_8)));
     }
 
     private static String get(String target, List<String> headers) throws IOException {

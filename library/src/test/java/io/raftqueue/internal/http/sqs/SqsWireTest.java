@@ -1,5 +1,6 @@
 package io.raftqueue.internal.http.sqs;
 
+import static io.raftqueue.http.RawHttp.assertStatus;
 import org.junit.jupiter.api.AutoClose;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -49,8 +50,7 @@ class SqsWireTest {
 
     @BeforeEach
     void createQueue() throws IOException {
-        assertThat(post("/", "Action=CreateQueue&QueueName=" + name, FORM).status())
-                .isEqualTo(200);
+        assertStatus(200, post("/", "Action=CreateQueue&QueueName=" + name, FORM));
     }
 
     private static RawResponse post(String path, String body, String... headers) throws IOException {
@@ -133,7 +133,7 @@ class SqsWireTest {
                     List.of(FORM),
                     form.replace("E.", "SendMessageBatchRequestEntry.").getBytes(UTF_8));
 
-            assertThat(sent.status()).as(sent.text()).isEqualTo(200);
+            assertStatus(200, sent);
             assertThat(xpath(sent, "//SendMessageBatchResultEntry/Id")).isEqualTo("fits");
             assertThat(xpath(sent, "//BatchResultErrorEntry[Id='large' and Code='InvalidParameterValue']/Message"))
                     .contains("1002 bytes", "maxMessageBytes");
@@ -156,7 +156,7 @@ class SqsWireTest {
     void badFormGetsAnErrorAndStoresNothing(String form, String code) throws Exception {
         RawResponse response = query(form);
 
-        assertThat(response.status()).isEqualTo(400);
+        assertStatus(400, response);
         assertThat(xpath(response, "/ErrorResponse/Error[Type='Sender']/Code")).isEqualTo(code);
         assertThat(response.head()).anyMatch(line -> line.startsWith("x-amzn-RequestId: "));
         assertThat(sent()).isZero();
@@ -176,7 +176,7 @@ class SqsWireTest {
     void badJsonGetsAnErrorAndStoresNothing(String body) throws IOException {
         RawResponse response = json("SendMessage", body);
 
-        assertThat(response.status()).isEqualTo(400);
+        assertStatus(400, response);
         assertThat(response.text()).startsWith("{\"__type\":\"com.amazonaws.sqs#");
         assertThat(sent()).isZero();
     }
@@ -219,12 +219,8 @@ class SqsWireTest {
 
     @Test
     void unknownFieldsAreIgnored() throws IOException {
-        assertThat(json("SendMessage", "{\"New\":[{\"MessageBody\":1}],\"DelaySeconds\":null,\"MessageBody\":\"a\"}")
-                        .status())
-                .isEqualTo(200);
-        assertThat(query("Version=2012-11-05&New.1.A=b&Action=SendMessage&MessageBody=a")
-                        .status())
-                .isEqualTo(200);
+        assertStatus(200, json("SendMessage", "{\"New\":[{\"MessageBody\":1}],\"DelaySeconds\":null,\"MessageBody\":\"a\"}"));
+        assertStatus(200, query("Version=2012-11-05&New.1.A=b&Action=SendMessage&MessageBody=a"));
     }
 
     @Test
@@ -244,9 +240,7 @@ class SqsWireTest {
             assertThat(post("/", "hello=Action", header).text()).contains("urn:raftqueue:not-applied:method");
             assertThat(post(path, "hello", header).text()).contains("urn:raftqueue:not-applied:not-found");
         }
-        assertThat(post("/queues/" + name + "/messages", "Action=PurgeQueue", FORM)
-                        .status())
-                .isEqualTo(201);
+        assertStatus(201, post("/queues/" + name + "/messages", "Action=PurgeQueue", FORM));
         assertThat(get("/?a=b").text()).isEqualTo(get("/").text());
     }
 
@@ -267,7 +261,7 @@ class SqsWireTest {
                 .isEqualTo("a ébc");
         assertThat(received.head()).contains("Cache-Control: no-store");
         assertThat(xpath(get(path + "?Action=ListQueues"), "//Code")).isEqualTo("InvalidAction");
-        assertThat(get(path).status()).isEqualTo(404);
+        assertStatus(404, get(path));
         assertThat(get(path).text()).contains("<UnknownOperationException");
     }
 
@@ -286,7 +280,7 @@ class SqsWireTest {
         for (String target : List.of(path + "?", "/?QueueUrl=" + name + "&")) {
             RawResponse response = get(target + "Action=SendMessage&MessageBody=a", headers.split("\\|"));
 
-            assertThat(response.status()).isEqualTo(403);
+            assertStatus(403, response);
         }
         assertThat(sent()).isZero();
     }
@@ -313,10 +307,8 @@ class SqsWireTest {
     void pagesOfOtherSitesCannotSend() throws IOException {
         String origin = "Origin: https://other.example";
 
-        assertThat(post(path, "Action=SendMessage&MessageBody=a", FORM, origin).status())
-                .isEqualTo(403);
-        assertThat(post(path + "?Action=SendMessage&MessageBody=a", "", origin).status())
-                .isEqualTo(403);
+        assertStatus(403, post(path, "Action=SendMessage&MessageBody=a", FORM, origin));
+        assertStatus(403, post(path + "?Action=SendMessage&MessageBody=a", "", origin));
         assertThat(json("SendMessage", "{\"MessageBody\":\"a\"}", origin).text())
                 .contains("#AccessDenied");
         assertThat(sent()).isZero();
@@ -333,7 +325,7 @@ class SqsWireTest {
         try (var client = new RawHttp(cluster.address(1))) {
             client.write(longPoll());
             client.socket.shutdownOutput();
-            assertThat(client.read().status()).isEqualTo(408);
+            assertStatus(408, client.read());
         }
         json("SendMessage", "{\"MessageBody\":\"a\"}");
 
@@ -366,7 +358,7 @@ class SqsWireTest {
                 var client = new RawHttp(closing.address())) {
             String request = longPoll().replace("\r\n\r\n", "\r\nExpect: 100-continue\r\n\r\n");
             client.write(request.substring(0, request.indexOf('{')));
-            assertThat(client.read(true).status()).isEqualTo(100); // the server has admitted the request
+            assertStatus(100, client.read(true)); // the server has admitted the request
             client.write(request.substring(request.indexOf('{')));
 
             closing.close();
@@ -410,9 +402,7 @@ class SqsWireTest {
                         .fieldNames())
                 .toIterable()
                 .containsExactly("ResponseMetadata");
-        assertThat(get(path + "?Action=PurgeQueue", accept, "Sec-Fetch-Site: cross-site")
-                        .status())
-                .isEqualTo(403);
+        assertStatus(403, get(path + "?Action=PurgeQueue", accept, "Sec-Fetch-Site: cross-site"));
     }
 
     @Test

@@ -62,7 +62,7 @@ class HarmlessSamplingTest {
 
             if (damaged.equals("the payload")) {
                 assertThatThrownBy(() -> orders(node).inspect(Set.of(MessageState.DELAYED), 0, 1));
-                await().atMost(TIMEOUT).until(() -> node.status().failed());
+                await().until(() -> node.status().failed());
             }
         }
     }
@@ -76,7 +76,7 @@ class HarmlessSamplingTest {
         }
         try (MemberNode node = start()) {
             damage("the payload");
-            await().atMost(TIMEOUT)
+            await()
                     .during(Duration.ofSeconds(2)) // the count runs every second
                     .until(() -> node.health().all().stream()
                             .anyMatch(issue -> Set.of("damaged-files", "failed").contains(issue.kind())));

@@ -58,7 +58,7 @@ class MembersListTest {
 
             for (int start = 0; start < 2; start++) {
                 RaftNode first = staging.start(1);
-                await().atMost(TIMEOUT)
+                await()
                         .untilAsserted(() -> assertThat(first.status().notReady())
                                 .anyMatch(reason -> reason.contains(production.raftAddress(3) + " (")));
                 staging.start(2).awaitReady(TIMEOUT);
@@ -100,7 +100,7 @@ class MembersListTest {
 
             String remedy = "queue members remove node02";
             assertThat(log.drain()).singleElement().asString().contains("WARN", "node02, node03", remedy);
-            await().atMost(TIMEOUT)
+            await()
                     .untilAsserted(
                             () -> assertThat(node.status().notReady()).anyMatch(reason -> reason.contains(remedy)));
         }

@@ -47,7 +47,7 @@ class OutOfMemoryAtStartupTest {
             Path data = Path.of(System.getProperty("data"));
             try (RunningReplica replica = ReplicasFixture.start("", data, new Begin.Restart(), "", List.of(listener))) {
                 if (Boolean.getBoolean("catchUp")) {
-                    await().atMost(TIMEOUT).until(() -> replica.status().ready());
+                    await().until(() -> replica.status().ready());
                 }
                 Runnable error = () -> {
                     throw new OutOfMemoryError("Java heap space");
