@@ -1,5 +1,7 @@
 package io.raftqueue;
 
+import java.util.regex.Pattern;
+import java.util.function.Predicate;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
@@ -299,14 +301,14 @@ class ArchitectureTest {
     /** Any other thread would inherit the thread-local values of the request that causes its creation. */
     @Test
     void threadsHaveOneOwner() {
-        String creation = "java\\.(lang\\.Thread|util\\.Timer|util\\.concurrent\\.ForkJoinWorkerThread)\\.<init>.*"
+        Predicate<JavaAccess<?>> createsThread = targets("java\\.(lang\\.Thread|util\\.Timer|util\\.concurrent\\.ForkJoinWorkerThread)\\.<init>.*"
                 + "|java\\..*\\.(defaultThreadFactory|defaultForkJoinWorkerThreadFactory|commonPool|parallelStream).*"
                 + "|java\\..*(Executors\\.new|(PoolExecutor|ForkJoinPool)\\.<init>)(?!.*ThreadFactory).*"
-                + "|java\\..*\\.Complet\\w+\\.\\w+Async\\((?!.*Executor).*";
+                + "|java\\..*\\.Complet\\w+\\.\\w+Async\\((?!.*Executor).*");
         assertThat(CLASSES.stream()
                         .filter(THREADS.negate())
                         .flatMap(type -> type.getAccessesFromSelf().stream())
-                        .filter(access -> access.getTarget().getFullName().matches(creation))
+                        .filter(createsThread)
                         .map(JavaAccess::getDescription))
                 .isEmpty();
     }
@@ -326,6 +328,7 @@ class ArchitectureTest {
      */
     @Test
     void nodesAndClientsUseOnlyTheirInjectedClock() {
+        Predicate<JavaAccess<?>> usesRealTime = usesRealTime();
         noClasses()
                 .that()
                 .resideInAPackage(INTERNAL + ".")
@@ -336,7 +339,7 @@ class ArchitectureTest {
                     @Override
                     public void check(JavaClass type, ConditionEvents events) {
                         type.getAccessesFromSelf().stream()
-                                .filter(ArchitectureTest::usesRealTime)
+                                .filter(usesRealTime)
                                 .filter(access -> !REAL_TIME.contains(type.getSimpleName() + " " + access.getName()))
                                 .forEach(access ->
                                         events.add(SimpleConditionEvent.satisfied(access, access.getDescription())));
@@ -345,9 +348,8 @@ class ArchitectureTest {
                 .check(CLASSES);
     }
 
-    private static boolean usesRealTime(JavaAccess<?> access) {
-        String target = access.getTarget().getFullName();
-        return target.matches("java\\.lang\\.System\\.(nanoTime|currentTimeMillis)\\(.*"
+    private static Predicate<JavaAccess<?>> usesRealTime() {
+        return targets("java\\.lang\\.System\\.(nanoTime|currentTimeMillis)\\(.*"
                 + "|java\\.time\\.(\\w+\\.now|Clock\\.system|InstantSource\\.system).*"
                 + "|java\\..*\\.(sleep|timedWait|timedJoin|parkNanos|parkUntil|awaitNanos|awaitUntil)\\(.*"
                 + "|(java\\.lang\\.Thread\\.join|.*\\.wait)\\(long.*"
@@ -355,6 +357,13 @@ class ArchitectureTest {
                 + "|java\\.util\\.(Timer|Date|concurrent\\.ScheduledThreadPoolExecutor)\\.<init>.*"
                 + "|java\\.util\\.concurrent\\.Executors\\.new\\w*Scheduled.*"
                 + "|.*\\.(Clock\\.SYSTEM|Timing\\.DEFAULT)");
+    }
+
+    /** Matches each distinct target only once, because the library has far more accesses than targets. */
+    private static Predicate<JavaAccess<?>> targets(String regex) {
+        Predicate<String> pattern = Pattern.compile(regex).asMatchPredicate();
+        Map<String, Boolean> matches = new HashMap<>();
+        return access -> matches.computeIfAbsent(access.getTarget().getFullName(), pattern::test);
     }
 
     @Test

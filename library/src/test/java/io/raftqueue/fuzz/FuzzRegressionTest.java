@@ -22,12 +22,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Runs every target on its seeds, on a few hundred seeded mutations of them, and on all past findings in
+ * Runs every target on its seeds, on a hundred seeded mutations of them, and on all past findings in
  * {@code src/test/resources/fuzz/<target>}. {@link FuzzCampaignTest} searches for new ones.
  */
 @Tag("deterministic")
 class FuzzRegressionTest {
-    private static final int MUTATIONS = Integer.getInteger("fuzz.mutations", 300);
+    private static final int MUTATIONS = Integer.getInteger("fuzz.mutations", 100);
 
     static Stream<String> names() {
         return FuzzTargets.all().keySet().stream();

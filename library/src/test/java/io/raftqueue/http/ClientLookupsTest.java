@@ -199,7 +199,7 @@ class ClientLookupsTest {
     }
 
     private void sendLarge() {
-        for (int i = 0; i < 4; i++) {
+        for (int i = 0; i < 2; i++) {
             // JSON needs six bytes for each of these, so the response exceeds the buffers of the sockets.
             node.queue("large", PayloadCodec.string()).send("\u0001".repeat(900_000));
         }

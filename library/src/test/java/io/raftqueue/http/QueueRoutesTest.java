@@ -50,13 +50,14 @@ class QueueRoutesTest extends ServedNodeFixture {
 
         var response = request("POST /queues/any/messages", headers, body);
         assertStatus(201, response);
-        assertThat(response.text()).isEqualTo("{\"id\":\"1\"}\n");
+        String id = "\"id\":\"" + firstId("any") + "\"";
+assertThat(response.text()).isEqualTo("{" + id + "}\n");
         assertCanBeSentAgainAsShown();
         for (String line : List.of("GET /queues/any/messages", "POST /queues/any/receive")) {
             var received = request(line, List.of(), line.startsWith("POST") ? "" : null);
             assertStatus(200, received);
             assertThat(received.text())
-                    .startsWith("{\"messages\":[{\"id\":\"1\",\"sentAt\":\"20")
+                    .startsWith("{\"messages\":[{" + id + ",\"sentAt\":\"20")
                     .contains("\"contentType\":\"" + kept + "\"")
                     .contains("," + shown)
                     .endsWith(line.startsWith("POST") ? "}]}\n" : ",\"state\":\"ready\"}]}\n");
@@ -141,7 +142,8 @@ class QueueRoutesTest extends ServedNodeFixture {
         var batch =
                 request("POST /queues/orders/messages:batch", List.of(), "[1, {\"a\":[\"],[\"]}, \"x,\\\"y\", [] ]");
         assertStatus(201, batch);
-        assertThat(batch.text()).isEqualTo("{\"ids\":[\"1\",\"2\",\"3\",\"4\"]}\n");
+        long id = firstId("orders");
+assertThat(batch.text()).isEqualTo("{\"ids\":[\"%d\",\"%d\",\"%d\",\"%d\"]}\n", id, id + 1, id + 2, id + 3);
 
         var received = request("POST /queues/orders/receive?max=10", List.of(), "");
         assertThat(received.text().split("\"payload\":"))

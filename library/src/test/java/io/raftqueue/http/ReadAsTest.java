@@ -135,10 +135,10 @@ class ReadAsTest extends ServedNodeFixture {
         String[] pair = header.split("=", 2);
         var stored = new EncodedMessage(0, new byte[] {'x'}, type, Map.of(), Instant.EPOCH, null);
         RaftQueue<EncodedMessage> queue = node.queue("q", PayloadCodec.raw());
-        queue.send(stored, SendOptions.none().key(key).header(pair[0], pair[1]));
+        long id = queue.send(stored, SendOptions.none().key(key).header(pair[0], pair[1]));
         List<String> headers = List.of("Idempotency-Key: " + key, "Content-Type: " + type, "Message-Header: " + header);
 
-        assertThat(request("POST /queues/q/messages", headers, "x").text()).contains("\"id\":\"1\"");
+        assertThat(request("POST /queues/q/messages", headers, "x").text()).contains("\"id\":\"" + id + "\"");
         assertThat(queue.size()).isEqualTo(1);
     }
 
@@ -165,7 +165,7 @@ class ReadAsTest extends ServedNodeFixture {
         request("POST /queues/q/messages:batch", List.of(), "[1,2,3]");
 
         assertThat(request("GET /queues/q/messages?limit=2", List.of(), "").header("Next-From"))
-                .isEqualTo("3");
+                .isEqualTo(String.valueOf(firstId("q") + 2));
         assertThat(request("GET /queues/q/messages?limit=3", List.of(), "").header("Next-From"))
                 .isNull();
     }

@@ -51,8 +51,14 @@ public abstract class ServedNodeFixture {
         return Stream.of(Named.of("member", node), Named.of("client", client));
     }
 
+    /** The IDs of later queues then do not begin at 1. */
     protected static void deleteQueues() {
         node.queues().forEach(queue -> node.deleteQueue(queue.name()).join());
+    }
+
+    /** Returns the ID of the queue's first ready message. */
+    protected static long firstId(String queue) {
+        return node.queue(queue, PayloadCodec.raw()).browse(1).get(0).id();
     }
 
     /** Returns the payloads of the queue's ready messages. */

@@ -1,5 +1,8 @@
 package io.raftqueue.internal.base.heap;
 
+import org.junit.jupiter.api.AutoClose;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ExecutorService;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.concurrent.CompletableFuture;
@@ -8,6 +11,9 @@ import org.junit.jupiter.api.Test;
 
 class HeapShareTest {
     private static final int ROUNDS = 3_000;
+
+    @AutoClose("shutdown")
+    private final ExecutorService thread = Executors.newSingleThreadExecutor();
 
     /** A leak would exhaust the budget of a long-running application that opens and closes nodes. */
     @Test
@@ -22,8 +28,8 @@ class HeapShareTest {
                     share.add(5);
                     share.add(-5);
                     started.countDown();
-                }
-            });
+}
+}, thread);
             started.await();
             share.close();
             user.join();

@@ -49,11 +49,12 @@ class TextInputTest {
     @ParameterizedTest
     @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE", "UTF-32LE", "UTF-32BE"})
     void resultDependsNeitherOnEncodingNorOnLineEndsNorOnReadSize(String encoding) throws IOException {
-        List<String> expected = List.of("Jörg \uD83D\uDE00", "", " b ", "c".repeat(70_000));
-        for (String end : List.of("\n", "\r\n", "\r")) {
-            for (String last : List.of("", end)) {
-                byte[] bytes = ("\uFEFF" + String.join(end, expected) + last).getBytes(encoding);
-                for (int bytesPerRead : List.of(1, 3, MAX)) {
+        for (int bytesPerRead : List.of(1, 3, 999, MAX)) {
+            String longLine = "c".repeat(bytesPerRead < 10 ? 100 : 70_000);
+            List<String> expected = List.of("Jörg \uD83D\uDE00", "", " b ", longLine);
+            for (String end : List.of("\n", "\r\n", "\r")) {
+                for (String last : List.of("", end)) {
+                    byte[] bytes = ("\uFEFF" + String.join(end, expected) + last).getBytes(encoding);
                     assertThat(lines(input(bytes, bytesPerRead))).isEqualTo(expected);
                 }
             }

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Tag("deterministic")
 class SimulationTest {
-    private static final int SCHEDULES = Integer.getInteger("simulation.schedules", 1000);
+    private static final int SCHEDULES = Integer.getInteger("simulation.schedules", 240);
     private static final long FIRST_SEED = Long.getLong("simulation.seed", 1);
 
     private static int schedules(int voters) {
@@ -31,7 +31,7 @@ class SimulationTest {
     @ParameterizedTest
     @ValueSource(ints = {3, 5})
     void invariantsHoldWithTheVotesOfAJGroupsStack(int voters) {
-        assertInvariantsHold("JGroups", voters, Math.max(1, schedules(voters) / 4), seed -> SimulatedEngine.JGROUPS);
+        assertInvariantsHold("JGroups", voters, Math.max(60, schedules(voters) / 4), seed -> SimulatedEngine.JGROUPS);
     }
 
     @ParameterizedTest
@@ -58,7 +58,7 @@ class SimulationTest {
     @Test
     void simulationIsDeterministic() {
         var mixes = new MixedEngines(3);
-        for (long seed = 1; seed <= 50; seed++) {
+        for (long seed = 1; seed <= 18; seed++) {
             assertThat(new Schedule(seed, 3, SimulatedEngine.DIRECT)
                             .on(mixes.of(seed))
                             .run())

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.log;
 
+import java.util.Map;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -70,6 +71,8 @@ class RunListTest {
         RunList list = new RunList();
         TreeMap<Long, RunList.Location> model = new TreeMap<>();
         fill(list, model, random, 2000);
+        TreeMap<Long, Long> firstIdByEntry = new TreeMap<>(Map.of(Long.MAX_VALUE, list.nextId()));
+        model.forEach((id, location) -> firstIdByEntry.putIfAbsent(location.entry(), id));
         for (int i = 0; i < 300; i++) {
             long from = random.nextLong(model.lastKey() + 5);
             long to = from + random.nextLong(500);
@@ -81,11 +84,7 @@ class RunListTest {
             });
             assertThat(seen).isEqualTo(new TreeMap<>(model.subMap(from, to)));
             long entry = random.nextLong(model.lastEntry().getValue().entry() + 5);
-            long expected = model.entrySet().stream()
-                    .filter(e -> e.getValue().entry() >= entry)
-                    .mapToLong(java.util.Map.Entry::getKey)
-                    .findFirst()
-                    .orElse(list.nextId());
+            long expected = firstIdByEntry.ceilingEntry(entry).getValue();
             assertThat(list.firstIdFrom(entry)).as("from entry %s", entry).isEqualTo(expected);
         }
     }

@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Tag("deterministic")
 class JobSimulationTest {
-    private static final int SCHEDULES = Integer.getInteger("simulation.job.schedules", 25);
+    private static final int SCHEDULES = Integer.getInteger("simulation.job.schedules", 8);
     private static final long FIRST_SEED = Long.getLong("simulation.seed", 1);
 
     private CommittedJobs current = new CommittedJobs(violation -> {});

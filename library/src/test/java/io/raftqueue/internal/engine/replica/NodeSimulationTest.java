@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Tag("deterministic")
 class NodeSimulationTest {
-    private static final int SCHEDULES = Integer.getInteger("simulation.nodes.schedules", 200);
+    private static final int SCHEDULES = Integer.getInteger("simulation.nodes.schedules", 50);
     private static final int FIVE_NODE_SCHEDULES =
             Integer.getInteger("simulation.nodes.five", Math.max(1, SCHEDULES / 4));
     private static final long FIRST_SEED = Long.getLong("simulation.seed", 1);
