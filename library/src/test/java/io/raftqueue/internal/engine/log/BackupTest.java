@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.log;
 
+import static io.raftqueue.internal.engine.log.LogQueueModel.openLog;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -19,10 +20,6 @@ class BackupTest {
     private static final BackupOrigin ORIGIN =
             new BackupOrigin(1_790_000_000_000L, new ClockCheckpoint(4, 700, -5, true));
 
-    private static LogFixture open(SimulatedDisk disk) {
-        return LogFixture.open(disk, LogFixture.SMALL, LogQueueModel.BODIES);
-    }
-
     private static byte[] backup(SegmentedLog log) throws IOException {
         var bytes = new ByteArrayOutputStream();
         try (OutgoingBackup backup = OutgoingBackup.begin(log, ORIGIN)) {
@@ -38,7 +35,7 @@ class BackupTest {
     }
 
     private static LogQueueModel node() {
-        LogFixture f = open(new SimulatedDisk());
+        LogFixture f = openLog(new SimulatedDisk());
         f.log.saveTermAndVote(4, null);
         return new LogQueueModel(f.log);
     }
@@ -58,9 +55,9 @@ class BackupTest {
         assertThat(check(backup)).isEqualTo(new BackupReader.Content(ORIGIN, model.applied, 4, waiting, backup.length));
 
         SimulatedDisk disk = new SimulatedDisk();
-        LogFixture f = open(disk);
+        LogFixture f = openLog(disk);
         BackupReader.restore(new ByteArrayInputStream(backup), f.log);
-        LogFixture again = open(disk.crash(n -> false));
+        LogFixture again = openLog(disk.crash(n -> false));
         assertThat(again.log.clock()).isEqualTo(ORIGIN.clock());
         LogQueueModel restored = new LogQueueModel(again.log);
         assertThat(LogQueueModel.encode(restored.queues)).isEqualTo(LogQueueModel.encode(model.queues));
@@ -74,7 +71,7 @@ class BackupTest {
         model.send(2, 1, 8);
         model.snapshot();
         byte[] backup = backup(model.log);
-        LogFixture f = open(new SimulatedDisk());
+        LogFixture f = openLog(new SimulatedDisk());
         for (int length = 0; length < backup.length; length++) {
             byte[] truncated = Arrays.copyOf(backup, length);
             assertThatThrownBy(() -> BackupReader.restore(new ByteArrayInputStream(truncated), f.log))
@@ -114,9 +111,7 @@ class BackupTest {
                 arriving.write(arriving.offset(), newer.read(arriving.offset(), 1 << 20));
             }
             arriving.install();
-            for (int i = 0; i < 4; i++) {
-                follower.log.reclaim();
-            }
+            LogFixture.reclaim(follower.log, 4);
             for (byte[] chunk = backup.next(); chunk.length > 0; chunk = backup.next()) {}
             assertThat(backup.isIntact()).isFalse();
         }

@@ -83,9 +83,7 @@ class BodyRepairTest {
                     wanted = BodyCopies.after(wanted, copies.covered());
                 }
             }
-            for (int run = 0; run < 4; run++) {
-                log.reclaim();
-            }
+            LogFixture.reclaim(log, 4);
             return supplied;
         }
 
@@ -127,9 +125,7 @@ class BodyRepairTest {
             node.model.send(3 + i % 2, 1 + i % 3, 30 + 10 * i);
         }
         node.snapshot();
-        for (int run = 0; run < 4; run++) {
-            node.log.reclaim();
-        }
+        LogFixture.reclaim(node.log, 4);
     }
 
     @ParameterizedTest
@@ -328,9 +324,7 @@ class BodyRepairTest {
             each.model.take(1, 23);
             each.snapshot();
         }
-        for (int run = 0; run < 4; run++) {
-            node.log.reclaim();
-        }
+        LogFixture.reclaim(node.log, 4);
         assertThat(node.log.failure()).isNull();
         assertThat(node.log.damage().status().queues()).contains(1L);
 

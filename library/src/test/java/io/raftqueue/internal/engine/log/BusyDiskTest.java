@@ -57,7 +57,7 @@ class BusyDiskTest {
             byte[] left = new byte[0];
             for (int owner = 1; owner <= 5; owner++) {
                 SlowDisk slow = new SlowDisk(disk);
-                LogFixture f = LogFixture.open(slow, LogFixture.SMALL, LogQueueModel.BODIES);
+                LogFixture f = LogQueueModel.openLog(slow);
                 LogQueueModel model = new LogQueueModel(f.log);
                 assertThat(Arrays.equals(LogQueueModel.encode(model.queues), left))
                         .as("state of owner %s", owner)

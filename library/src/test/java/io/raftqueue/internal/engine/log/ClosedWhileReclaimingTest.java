@@ -24,7 +24,7 @@ class ClosedWhileReclaimingTest {
     void closeWaitsForRunningCompaction() throws Exception {
         SimulatedDisk disk = new SimulatedDisk();
         SlowDisk slow = new SlowDisk(disk);
-        LogFixture f = LogFixture.open(slow, LogFixture.SMALL, LogQueueModel.BODIES);
+        LogFixture f = LogQueueModel.openLog(slow);
         leaveTwoOfThirtyInCompactedFiles(f.log);
         CountDownLatch compacting = new CountDownLatch(1);
         CountDownLatch resume = new CountDownLatch(1);
@@ -44,7 +44,7 @@ class ClosedWhileReclaimingTest {
         reclaiming.join();
         assertThatThrownBy(f.log::reclaim).hasMessageContaining("is closed");
         assertThat(disk.operations()).as("after the close").isEqualTo(operations);
-        LogQueueModel next = new LogQueueModel(LogFixture.open(disk, LogFixture.SMALL, LogQueueModel.BODIES).log);
+        LogQueueModel next = new LogQueueModel(LogQueueModel.openLog(disk).log);
         assertThat(next.waiting()).isEqualTo(2);
         next.checkBodies("the next owner");
     }
@@ -53,21 +53,17 @@ class ClosedWhileReclaimingTest {
     @Test
     void readerOfDeletedSegmentFindsCompactedCopy() throws IOException {
         SlowDisk slow = new SlowDisk(new SimulatedDisk());
-        LogFixture before = LogFixture.open(slow, LogFixture.SMALL, LogQueueModel.BODIES);
+        LogFixture before = LogQueueModel.openLog(slow);
         LogQueueModel model = new LogQueueModel(before.log);
         model.send(2, 1, 33);
-        for (int i = 0; i < 100; i++) {
-            model.send(1, 4, 150);
-        }
+        model.sendEntries(100, 1, 4, 150);
         model.take(1, 400);
         model.snapshot();
         before.close(); // clears the caches
-        LogFixture f = LogFixture.open(slow, LogFixture.SMALL, LogQueueModel.BODIES);
+        LogFixture f = LogQueueModel.openLog(slow);
         String first = SegmentHeader.fileName(1);
         slow.before(("read " + first)::equals, () -> {
-            for (int i = 0; i < 4; i++) {
-                f.log.reclaim();
-            }
+            LogFixture.reclaim(f.log, 4);
             throw new UncheckedIOException(new NoSuchFileException(first));
         });
         new LogQueueModel(f.log).checkBodies("while the first file is deleted");
@@ -85,9 +81,7 @@ class ClosedWhileReclaimingTest {
         }
         model.take(1, 10_000);
         model.snapshot();
-        for (int i = 0; i < 4; i++) {
-            log.reclaim();
-        }
+        LogFixture.reclaim(log, 4);
         model.take(2, 28);
         model.snapshot();
         log.reclaim();

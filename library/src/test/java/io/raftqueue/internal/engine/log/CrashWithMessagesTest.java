@@ -24,7 +24,7 @@ class CrashWithMessagesTest {
         long durable;
 
         void execute(SimulatedDisk disk, long seed) {
-            LogFixture f = LogFixture.open(disk, LogFixture.SMALL, LogQueueModel.BODIES);
+            LogFixture f = LogQueueModel.openLog(disk);
             LogQueueModel model = new LogQueueModel(f.log);
             Random random = new Random(seed);
             for (int step = 0; step < STEPS; step++) {
@@ -56,7 +56,7 @@ class CrashWithMessagesTest {
     }
 
     private static void check(SimulatedDisk crashed, Run run, String context) {
-        LogFixture f = LogFixture.open(crashed, LogFixture.SMALL, LogQueueModel.BODIES);
+        LogFixture f = LogQueueModel.openLog(crashed);
         LogQueueModel found = new LogQueueModel(f.log);
         assertThat(found.applied).as(context).isGreaterThanOrEqualTo(run.durable);
         if (found.applied < run.stateAfter.size()) {

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.log;
 
+import static io.raftqueue.internal.engine.log.LogQueueModel.openLog;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -23,10 +24,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Shows that this log has neither the eleven data-loss defects of jgroups-raft's FileBasedLog nor its large snapshots.
  */
 class EngineDefectsTest {
-    private static LogFixture open(SimulatedDisk disk) {
-        return LogFixture.open(disk, LogFixture.SMALL, LogQueueModel.BODIES);
-    }
-
     @Test
     void fsyncIsOnUnlessItIsTurnedOff() {
         SimulatedDisk disk = new SimulatedDisk(true);
@@ -59,17 +56,13 @@ class EngineDefectsTest {
     @Test
     void snapshotIsDurableBeforeSegmentsAreDeleted() {
         SimulatedDisk disk = new SimulatedDisk(true);
-        LogFixture f = open(disk);
+        LogFixture f = openLog(disk);
         LogQueueModel model = new LogQueueModel(f.log);
-        for (int i = 0; i < 50; i++) {
-            model.send(1, 1, 200);
-        }
+        model.sendEntries(50, 1, 1, 200);
         model.take(1, 50);
         int before = disk.trace().size();
         model.snapshot();
-        for (int i = 0; i < 3; i++) {
-            f.log.reclaim();
-        }
+        LogFixture.reclaim(f.log, 3);
         List<String> trace = disk.trace().subList(before, disk.trace().size());
         String name = SnapshotFile.fileName(51);
         int forced = trace.indexOf("force " + name + ".tmp");
@@ -85,12 +78,10 @@ class EngineDefectsTest {
     @Test
     void nothingIsAppliedTwiceAfterSnapshotAndCrash() {
         SimulatedDisk disk = new SimulatedDisk();
-        LogQueueModel model = new LogQueueModel(open(disk).log);
-        for (int i = 0; i < 20; i++) {
-            model.send(1, 1, 50);
-        }
+        LogQueueModel model = new LogQueueModel(openLog(disk).log);
+        model.sendEntries(20, 1, 1, 50);
         model.snapshot();
-        LogQueueModel again = new LogQueueModel(open(disk.crash(n -> false)).log);
+        LogQueueModel again = new LogQueueModel(openLog(disk.crash(n -> false)).log);
         assertThat(again.applied).isEqualTo(20);
         assertThat(again.queues.get(1L)).containsExactly(1, 21);
         assertThat(again.log.entry(20)).as("the entries may still be there").isNotNull();
@@ -112,11 +103,9 @@ class EngineDefectsTest {
     @Test
     void droppingThePrefixCopiesNothing() {
         SimulatedDisk disk = new SimulatedDisk(true);
-        LogFixture f = open(disk);
+        LogFixture f = openLog(disk);
         LogQueueModel model = new LogQueueModel(f.log);
-        for (int i = 0; i < 200; i++) {
-            model.send(1, 1, 200);
-        }
+        model.sendEntries(200, 1, 1, 200);
         model.take(1, 200);
         model.snapshot();
         f.log.reclaim();
@@ -196,11 +185,11 @@ class EngineDefectsTest {
 
     @Test
     void anInstalledSnapshotSurvivesTheNextRestart() {
-        LogQueueModel leader = new LogQueueModel(open(new SimulatedDisk()).log);
+        LogQueueModel leader = new LogQueueModel(openLog(new SimulatedDisk()).log);
         leader.send(1, 5, 40);
         leader.snapshot();
         SimulatedDisk disk = new SimulatedDisk();
-        LogFixture f = open(disk);
+        LogFixture f = openLog(disk);
         IncomingSnapshot receiver = f.log.receiveSnapshot();
         try (OutgoingSnapshot source = leader.log.openSnapshotSource(snapshot -> List.of())) {
             receiver.write(0, source.read(0, 1 << 20));
@@ -212,7 +201,7 @@ class EngineDefectsTest {
         SimulatedDisk next = disk;
         for (int restart = 1; restart <= 3; restart++) {
             next = next.crash(n -> false);
-            LogQueueModel again = new LogQueueModel(open(next).log);
+            LogQueueModel again = new LogQueueModel(openLog(next).log);
             assertThat(again.log.lastIndex()).isEqualTo(2);
             assertThat(again.queues.get(1L)).containsExactly(1, 7);
             again.checkBodies("restart " + restart);
@@ -222,7 +211,7 @@ class EngineDefectsTest {
     @Test
     void unpublishedTemporaryFilesAreIgnored() {
         SimulatedDisk disk = new SimulatedDisk();
-        LogQueueModel model = new LogQueueModel(open(disk).log);
+        LogQueueModel model = new LogQueueModel(openLog(disk).log);
         model.send(1, 3, 40);
         model.snapshot();
         model.send(1, 3, 40);
@@ -231,7 +220,7 @@ class EngineDefectsTest {
         crashed.put(SnapshotFile.fileName(2) + ".tmp", new byte[10]);
         crashed.put("log-000000000001.idx.tmp", new byte[0]);
         crashed.put("carried-000000000001.seg.tmp", new byte[100]);
-        LogQueueModel again = new LogQueueModel(open(crashed).log);
+        LogQueueModel again = new LogQueueModel(openLog(crashed).log);
         assertThat(again.queues.get(1L)).containsExactly(1, 7);
         again.checkBodies("with left-overs");
         assertThat(crashed.list()).noneMatch(name -> name.endsWith(".tmp"));
@@ -257,7 +246,7 @@ class EngineDefectsTest {
         List<Long> sizes = new ArrayList<>();
         for (int waiting : new int[] {10, 1000}) {
             SimulatedDisk disk = new SimulatedDisk();
-            LogQueueModel model = new LogQueueModel(open(disk).log);
+            LogQueueModel model = new LogQueueModel(openLog(disk).log);
             model.send(1, waiting, 200);
             model.snapshot();
             try (DiskFile snapshot = disk.open(SnapshotFile.fileName(1))) {

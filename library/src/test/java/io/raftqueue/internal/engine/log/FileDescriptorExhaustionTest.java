@@ -97,18 +97,14 @@ class FileDescriptorExhaustionTest {
         }
 
         private static void work(LogQueueModel model) {
-            for (int i = 0; i < 40; i++) {
-                model.send(1, 1, 300);
-            }
+            model.sendEntries(40, 1, 1, 300);
             model.take(1, 20);
             model.snapshot();
             for (int i = 0; i < 4; i++) {
                 model.log.reclaim(); // also closes idle files
             }
             model.checkBodies("at work");
-            for (int i = 0; i < 3; i++) {
-                model.log.reclaim();
-            }
+            LogFixture.reclaim(model.log, 3);
         }
 
         private static void exhaustDescriptors(Deque<FileInputStream> openFiles) {

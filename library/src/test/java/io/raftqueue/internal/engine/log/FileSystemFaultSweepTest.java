@@ -88,9 +88,7 @@ class FileSystemFaultSweepTest {
         model.take(2, 0); // a snapshot needs a new entry
         model.log.sync();
         model.snapshot();
-        for (int i = 0; i < 4; i++) {
-            model.log.reclaim();
-        }
+        LogFixture.reclaim(model.log, 4);
         model.log.checkFiles();
     }
 

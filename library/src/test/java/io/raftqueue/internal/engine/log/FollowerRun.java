@@ -47,7 +47,7 @@ final class FollowerRun {
     }
 
     void run(SimulatedDisk disk, int steps, Runnable afterEachStep) {
-        LogFixture f = LogFixture.open(disk, LogFixture.SMALL, LogQueueModel.BODIES);
+        LogFixture f = LogQueueModel.openLog(disk);
         LogQueueModel follower = new LogQueueModel(f.log);
         for (int step = 0; step < steps; step++) {
             try {
@@ -210,7 +210,7 @@ final class FollowerRun {
 
     /** Recovers the directory, compares it with the expected state, and catches up with the leader. */
     void check(SimulatedDisk crashed, String context) {
-        try (LogFixture f = LogFixture.open(crashed, LogFixture.SMALL, LogQueueModel.BODIES)) {
+        try (LogFixture f = LogQueueModel.openLog(crashed)) {
             boolean justInstalled = installing > 0 && f.log.snapshotIndex() == installing;
             long applied = justInstalled ? installing : committed;
             long last = f.log.lastIndex();

@@ -41,9 +41,7 @@ class FullDiskTest {
         }
         // The reserve also has space for the snapshot that frees the segments.
         model.snapshot();
-        for (int i = 0; i < 3; i++) {
-            f.log.reclaim();
-        }
+        LogFixture.reclaim(f.log, 3);
         assertThat(f.log.failure()).isNull();
         assertThat(f.log.disk().belowWatermark()).isFalse();
         assertThat(f.log.hasSpaceFor(100_000)).isTrue();
@@ -114,9 +112,7 @@ class FullDiskTest {
             model.log.sync();
         }
         model.snapshot();
-        for (int i = 0; i < 3; i++) {
-            f.log.reclaim();
-        }
+        LogFixture.reclaim(f.log, 3);
         assertThat(f.log.disk().belowWatermark())
                 .as("%s, drained", f.log.disk())
                 .isFalse();
@@ -180,7 +176,7 @@ class FullDiskTest {
         for (int full = 1; full <= 12; full++) {
             for (int cut = 1; cut <= 12; cut++) {
                 SimulatedDisk disk = new SimulatedDisk();
-                LogFixture f = LogFixture.open(disk, LogFixture.SMALL, LogQueueModel.BODIES);
+                LogFixture f = LogQueueModel.openLog(disk);
                 LogQueueModel model = new LogQueueModel(f.log);
                 model.send(1, 7, 500);
                 model.send(1, 7, 500);
@@ -280,9 +276,7 @@ class FullDiskTest {
             model.take(1 + take % 2, 1);
         }
         model.snapshot();
-        for (int i = 0; i < 3; i++) {
-            model.log.reclaim();
-        }
+        LogFixture.reclaim(model.log, 3);
 
         assertThat(disk.usableBytes()).isGreaterThan(4 << 20);
     }
@@ -383,9 +377,7 @@ class FullDiskTest {
     }
 
     private static void reclaim(LogQueueModel model, int runs) {
-        for (int run = 0; run < runs; run++) {
-            model.log.reclaim();
-        }
+        LogFixture.reclaim(model.log, runs);
     }
 
     /** Sends two messages to queue 1 for each to queue 2, until the log has no space for the smallest entry. */

@@ -98,9 +98,7 @@ class LargeBatchesTest {
             model.take(queues + 1, rounds);
             model.snapshot();
             long before = disk.bytesRead();
-            for (int run = 0; run < 4; run++) {
-                f.log.reclaim();
-            }
+            LogFixture.reclaim(f.log, 4);
 
             assertThat(disk.bytesRead() - before).isLessThan(10L * segment);
             assertThat(f.log.firstIndex()).as("segments were compacted").isGreaterThan(1);

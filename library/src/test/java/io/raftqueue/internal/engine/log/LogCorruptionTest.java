@@ -238,7 +238,7 @@ class LogCorruptionTest {
     @Test
     void missingCompactedFileIsDetectedDespiteDuplicates() {
         SimulatedDisk disk = new SimulatedDisk();
-        LogFixture f = LogFixture.open(disk, LogFixture.SMALL, LogQueueModel.BODIES);
+        LogFixture f = LogQueueModel.openLog(disk);
         LogQueueModel model = new LogQueueModel(f.log);
         for (int sends = 60; sends <= 120; sends += 60) {
             for (int i = 0; i < sends; i++) {
@@ -247,16 +247,14 @@ class LogCorruptionTest {
             model.take(1, sends);
             model.snapshot();
             int reclaims = sends == 60 ? 4 : 2;
-            for (int i = 0; i < reclaims; i++) {
-                f.log.reclaim();
-            }
+            LogFixture.reclaim(f.log, reclaims);
         }
         SimulatedDisk killed = disk.killed();
         assertThat(killed.list()).filteredOn(n -> n.startsWith("carried-")).hasSize(2);
-        LogFixture intact = LogFixture.open(killed.killed(), LogFixture.SMALL, LogQueueModel.BODIES);
+        LogFixture intact = LogQueueModel.openLog(killed.killed());
         new LogQueueModel(intact.log).checkBodies("with both");
         killed.remove(SegmentHeader.fileName(SegmentHeader.Kind.COMPACTED, 1));
-        assertThatThrownBy(() -> LogFixture.open(killed, LogFixture.SMALL, LogQueueModel.BODIES))
+        assertThatThrownBy(() -> LogQueueModel.openLog(killed))
                 .isInstanceOf(CorruptLogException.class)
                 .hasMessageContaining("messages of queue 2 wait by it, but are in no segment");
     }

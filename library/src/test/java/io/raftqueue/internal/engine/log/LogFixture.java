@@ -83,6 +83,13 @@ final class LogFixture implements AutoCloseable {
         return entries;
     }
 
+    /** Runs the reclamation, which does a bounded amount of work each time. */
+    static void reclaim(SegmentedLog log, int times) {
+        for (int i = 0; i < times; i++) {
+            log.reclaim();
+        }
+    }
+
     /** Returns all entries of the log, read one by one. */
     List<Entry> all() {
         List<Entry> all = new ArrayList<>();

@@ -80,7 +80,7 @@ public final class LogFuzzTargets {
     }
 
     private static byte[] transferOf(SimulatedDisk disk) {
-        LogFixture f = LogFixture.open(disk.killed(), LogFixture.SMALL, LogQueueModel.BODIES);
+        LogFixture f = LogQueueModel.openLog(disk.killed());
         try (OutgoingSnapshot source = f.log.openSnapshotSource(snapshot -> List.of())) {
             return source.read(0, 1 << 20);
         }
@@ -215,7 +215,7 @@ public final class LogFuzzTargets {
     /** A complete transfer installs with all announced messages, and every waiting message survives a restart. */
     private static boolean transfer(byte[] stream) throws IOException {
         SimulatedDisk disk = new SimulatedDisk();
-        LogFixture f = LogFixture.open(disk, LogFixture.SMALL, LogQueueModel.BODIES);
+        LogFixture f = LogQueueModel.openLog(disk);
         IncomingSnapshot receiver = f.log.receiveSnapshot();
         for (int chunk = 0; chunk < 40 && !receiver.complete() && receiver.offset() < stream.length; chunk++) {
             int from = (int) receiver.offset();

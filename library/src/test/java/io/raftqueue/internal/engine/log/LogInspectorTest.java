@@ -18,16 +18,14 @@ import org.junit.jupiter.api.io.TempDir;
 class LogInspectorTest {
     private static SimulatedDisk stoppedNode() {
         SimulatedDisk disk = new SimulatedDisk();
-        LogFixture f = LogFixture.open(disk, LogFixture.SMALL, LogQueueModel.BODIES);
+        LogFixture f = LogQueueModel.openLog(disk);
         LogQueueModel model = new LogQueueModel(f.log);
         for (int i = 0; i < 60; i++) {
             model.send(1 + i % 2, 2, 100);
         }
         model.take(1, 55);
         model.snapshot();
-        for (int i = 0; i < 3; i++) {
-            f.log.reclaim();
-        }
+        LogFixture.reclaim(f.log, 3);
         model.send(2, 1, 10);
         f.close();
         return disk;

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.log;
 
+import io.raftqueue.internal.engine.log.disk.DiskDirectory;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.base.wire.WireReader;
@@ -49,6 +50,11 @@ final class LogQueueModel {
         applied = snapshot.index();
     }
 
+    /** Opens a log with small segments and this model's bodies. */
+    static LogFixture openLog(DiskDirectory disk) {
+        return LogFixture.open(disk, LogFixture.SMALL, BODIES);
+    }
+
     static byte[] body(long queue, long id, int bytes) {
         byte[] body = new byte[bytes];
         byte[] text = ("q" + queue + " m" + id).getBytes(StandardCharsets.US_ASCII);
@@ -67,6 +73,13 @@ final class LogQueueModel {
             b.putInt(bytes).put(body(queue, next + i, bytes));
         }
         append(b.array());
+    }
+
+    /** Sends the same number and size of messages in each of several entries. */
+    void sendEntries(int entries, long queue, int count, int bytes) {
+        for (int i = 0; i < entries; i++) {
+            send(queue, count, bytes);
+        }
     }
 
     void take(long queue, int count) {

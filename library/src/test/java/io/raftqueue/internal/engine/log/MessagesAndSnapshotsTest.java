@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.log;
 
+import static io.raftqueue.internal.engine.log.LogQueueModel.openLog;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.engine.consensus.Entry;
@@ -13,10 +14,6 @@ import org.junit.jupiter.api.Test;
 /** Bodies stay in the log until they are taken, a snapshot holds only counters, and disk space is reclaimed. */
 @Tag("deterministic")
 class MessagesAndSnapshotsTest {
-    private static LogFixture open(SimulatedDisk disk) {
-        return LogFixture.open(disk, LogFixture.SMALL, LogQueueModel.BODIES);
-    }
-
     private static long segments(SimulatedDisk disk) {
         return disk.list().stream()
                 .filter(name -> SegmentHeader.sequenceOf(name) >= 0)
@@ -25,7 +22,7 @@ class MessagesAndSnapshotsTest {
 
     @Test
     void aBodyIsFoundByQueueAndId() {
-        try (LogFixture f = open(new SimulatedDisk())) {
+        try (LogFixture f = openLog(new SimulatedDisk())) {
             LogQueueModel model = new LogQueueModel(f.log);
             model.send(7, 3, 20);
             model.send(8, 1, 30);
@@ -39,7 +36,7 @@ class MessagesAndSnapshotsTest {
 
     @Test
     void takenMessageStaysReadableForItsConsumer() {
-        try (LogFixture f = open(new SimulatedDisk())) {
+        try (LogFixture f = openLog(new SimulatedDisk())) {
             LogQueueModel model = new LogQueueModel(f.log);
             model.send(1, 2, 20);
             model.take(1, 1);
@@ -55,7 +52,7 @@ class MessagesAndSnapshotsTest {
     @Test
     void afterARestartNothingBeforeTheSnapshotIsApplied() {
         SimulatedDisk disk = new SimulatedDisk();
-        LogFixture f = open(disk);
+        LogFixture f = openLog(disk);
         LogQueueModel model = new LogQueueModel(f.log);
         for (int i = 0; i < 100; i++) {
             model.send(1 + i % 2, 3, 100);
@@ -66,7 +63,7 @@ class MessagesAndSnapshotsTest {
         model.take(2, 4);
         f.log.sync();
 
-        LogFixture after = open(disk.crash(n -> false));
+        LogFixture after = openLog(disk.crash(n -> false));
         assertThat(after.log.snapshotIndex()).isEqualTo(101);
         assertThat(after.log.lastIndex()).isEqualTo(103);
         LogQueueModel again = new LogQueueModel(after.log);
@@ -78,11 +75,9 @@ class MessagesAndSnapshotsTest {
     @Test
     void spaceOfDrainedQueueIsReclaimed() {
         SimulatedDisk disk = new SimulatedDisk();
-        LogFixture f = open(disk);
+        LogFixture f = openLog(disk);
         LogQueueModel model = new LogQueueModel(f.log);
-        for (int i = 0; i < 300; i++) {
-            model.send(1, 2, 150);
-        }
+        model.sendEntries(300, 1, 2, 150);
         assertThat(segments(disk)).isGreaterThan(25);
         model.snapshot();
         f.log.reclaim();
@@ -96,14 +91,12 @@ class MessagesAndSnapshotsTest {
         assertThat(f.log.snapshotWouldFreeSpace()).isTrue();
         model.snapshot();
         assertThat(f.log.snapshotWouldFreeSpace()).isFalse();
-        for (int i = 0; i < 3; i++) {
-            f.log.reclaim();
-        }
+        LogFixture.reclaim(f.log, 3);
         assertThat(segments(disk)).isLessThanOrEqualTo(2);
         assertThat(f.log.firstIndex()).isGreaterThan(300);
         assertThat(disk.list()).filteredOn(name -> name.endsWith(".idx")).isEmpty();
         f.close();
-        try (LogFixture after = open(disk.crash(n -> false))) {
+        try (LogFixture after = openLog(disk.crash(n -> false))) {
             assertThat(new LogQueueModel(after.log).waiting()).isZero();
         }
     }
@@ -111,11 +104,9 @@ class MessagesAndSnapshotsTest {
     /** A reader that has just read the first index can still read from it while another thread reclaims. */
     @Test
     void previousFirstIndexIsStillReadable() {
-        try (LogFixture f = open(new SimulatedDisk())) {
+        try (LogFixture f = openLog(new SimulatedDisk())) {
             LogQueueModel model = new LogQueueModel(f.log);
-            for (int i = 0; i < 300; i++) {
-                model.send(1, 2, 150);
-            }
+            model.sendEntries(300, 1, 2, 150);
             model.take(1, 10_000);
             model.snapshot();
             long first = f.log.firstIndex();
@@ -131,7 +122,7 @@ class MessagesAndSnapshotsTest {
     @Test
     void oneOldMessageDoesNotPinTheManyAroundIt() {
         SimulatedDisk disk = new SimulatedDisk();
-        LogFixture f = open(disk);
+        LogFixture f = openLog(disk);
         LogQueueModel model = new LogQueueModel(f.log);
         for (int i = 0; i < 200; i++) {
             if (i % 50 == 3) {
@@ -141,23 +132,19 @@ class MessagesAndSnapshotsTest {
         }
         model.take(1, 10_000);
         model.snapshot();
-        for (int i = 0; i < 4; i++) {
-            f.log.reclaim();
-        }
+        LogFixture.reclaim(f.log, 4);
         assertThat(segments(disk)).isLessThanOrEqualTo(2);
         assertThat(disk.list()).filteredOn(name -> name.startsWith("carried-")).hasSize(1);
         assertThat(model.waiting()).isEqualTo(4);
         model.checkBodies("carried");
         f.log.sync();
 
-        LogFixture after = open(disk.crash(n -> false));
+        LogFixture after = openLog(disk.crash(n -> false));
         LogQueueModel again = new LogQueueModel(after.log);
         again.checkBodies("compacted, after a restart");
         again.take(2, 4);
         again.snapshot();
-        for (int i = 0; i < 3; i++) {
-            after.log.reclaim();
-        }
+        LogFixture.reclaim(after.log, 3);
         assertThat(((SimulatedDisk) after.disk).list()).noneMatch(name -> name.startsWith("carried-"));
     }
 
@@ -165,11 +152,9 @@ class MessagesAndSnapshotsTest {
     @Test
     void summarizedSegmentIsNeverAppendedTo() {
         SimulatedDisk disk = new SimulatedDisk();
-        LogFixture f = open(disk);
+        LogFixture f = openLog(disk);
         LogQueueModel model = new LogQueueModel(f.log);
-        for (int i = 0; i < 5; i++) {
-            model.send(1, 1, 700);
-        }
+        model.sendEntries(5, 1, 1, 700);
         long full = f.log.lastIndex();
         f.log.append(List.of(new Entry(full + 1, 1, false, 60, new byte[700])));
         assertThat(f.log.sizeInBytes()).isEqualTo(2L * LogFixture.SMALL.segmentBytes());
@@ -178,14 +163,14 @@ class MessagesAndSnapshotsTest {
         f.log.sync();
         f.close();
 
-        LogFixture after = open(disk.killed());
+        LogFixture after = openLog(disk.killed());
         LogQueueModel again = new LogQueueModel(after.log);
         for (int i = 0; i < 5; i++) {
             again.send(1, 1, 10);
         }
         after.log.sync();
         after.close();
-        try (LogFixture last = open(((SimulatedDisk) after.disk).killed())) {
+        try (LogFixture last = openLog(((SimulatedDisk) after.disk).killed())) {
             assertThat(last.log.lastIndex()).isEqualTo(full + 5);
             new LogQueueModel(last.log).checkBodies("all of it");
         }
@@ -194,16 +179,12 @@ class MessagesAndSnapshotsTest {
     @Test
     void aDroppedQueueLeavesNothingBehind() {
         SimulatedDisk disk = new SimulatedDisk();
-        LogFixture f = open(disk);
+        LogFixture f = openLog(disk);
         LogQueueModel model = new LogQueueModel(f.log);
-        for (int i = 0; i < 100; i++) {
-            model.send(5, 2, 150);
-        }
+        model.sendEntries(100, 5, 2, 150);
         model.drop(5);
         model.snapshot();
-        for (int i = 0; i < 3; i++) {
-            f.log.reclaim();
-        }
+        LogFixture.reclaim(f.log, 3);
         assertThat(segments(disk)).isLessThanOrEqualTo(2);
         assertThat(f.log.body(5, 1)).isNull();
         model.send(5, 1, 10);
@@ -213,32 +194,24 @@ class MessagesAndSnapshotsTest {
     @Test
     void queueCreatedAndDeletedAroundPendingSnapshotsDoesNotBreakRecovery() {
         SimulatedDisk disk = new SimulatedDisk();
-        LogFixture f = open(disk);
+        LogFixture f = openLog(disk);
         LogQueueModel model = new LogQueueModel(f.log);
         model.send(1, 1, 100);
         SnapshotDraft before = model.draft();
-        for (int i = 0; i < 60; i++) {
-            model.send(5, 1, 300);
-        }
-        for (int i = 0; i < 20; i++) {
-            model.send(1, 1, 300);
-        }
+        model.sendEntries(60, 5, 1, 300);
+        model.sendEntries(20, 1, 1, 300);
         SnapshotDraft between = model.draft();
         model.drop(5);
 
         f.log.publish(before);
-        for (int i = 0; i < 3; i++) {
-            f.log.reclaim();
-        }
+        LogFixture.reclaim(f.log, 3);
         f.log.publish(between);
         f.log.sync();
 
-        LogQueueModel again = new LogQueueModel(open(disk.crash(n -> false)).log);
+        LogQueueModel again = new LogQueueModel(openLog(disk.crash(n -> false)).log);
         again.checkBodies("after a restart");
         again.snapshot();
-        for (int i = 0; i < 3; i++) {
-            again.log.reclaim();
-        }
+        LogFixture.reclaim(again.log, 3);
         assertThat(again.log.body(5, 1))
                 .as("released by the first snapshot without the queue")
                 .isNull();
@@ -249,9 +222,7 @@ class MessagesAndSnapshotsTest {
         LogOptions uncached = LogFixture.SMALL.withTailCacheBytes(0);
         try (LogFixture f = LogFixture.open(new SimulatedDisk(), uncached, LogQueueModel.BODIES)) {
             LogQueueModel model = new LogQueueModel(f.log);
-            for (int i = 0; i < 60; i++) {
-                model.send(1, 1, 300);
-            }
+            model.sendEntries(60, 1, 1, 300);
             model.take(1, 60);
             model.snapshot();
             f.log.reclaim();
@@ -273,7 +244,7 @@ class MessagesAndSnapshotsTest {
         for (long seed = 1; seed <= 30; seed++) {
             Random random = new Random(seed);
             SimulatedDisk disk = new SimulatedDisk();
-            LogFixture f = open(disk);
+            LogFixture f = openLog(disk);
             LogQueueModel model = new LogQueueModel(f.log);
             for (int step = 0; step < 400; step++) {
                 model.step(random);
@@ -281,7 +252,7 @@ class MessagesAndSnapshotsTest {
                     model.checkBodies("seed " + seed + " step " + step);
                     byte[] before = LogQueueModel.encode(model.queues);
                     f.close();
-                    f = open(disk.killed());
+                    f = openLog(disk.killed());
                     disk = (SimulatedDisk) f.disk;
                     model = new LogQueueModel(f.log);
                     assertThat(Arrays.equals(before, LogQueueModel.encode(model.queues)))

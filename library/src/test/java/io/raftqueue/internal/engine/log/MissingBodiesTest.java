@@ -30,9 +30,7 @@ class MissingBodiesTest {
         var disk = new SimulatedDisk();
         try (LogFixture node = open(disk)) {
             var model = new LogQueueModel(node.log);
-            for (int i = 0; i < 40; i++) {
-                model.send(1, 1, 400);
-            }
+            model.sendEntries(40, 1, 1, 400);
             model.snapshot();
             node.log.damage().allocateRecord();
         }

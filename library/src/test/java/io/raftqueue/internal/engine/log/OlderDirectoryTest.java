@@ -30,7 +30,7 @@ class OlderDirectoryTest {
     void olderDirectoryOpensAndServesMessages() throws IOException {
         SimulatedDisk disk = written();
         assertThat(disk.list()).anyMatch(name -> name.startsWith("carried-")).anyMatch(name -> name.endsWith(".idx"));
-        LogFixture f = LogFixture.open(disk, LogFixture.SMALL, LogQueueModel.BODIES);
+        LogFixture f = LogQueueModel.openLog(disk);
         LogQueueModel model = new LogQueueModel(f.log);
         assertThat(model.queues.get(1L)).containsExactly(92, 123);
         assertThat(model.queues.get(2L)).containsExactly(2, 6);
@@ -45,7 +45,7 @@ class OlderDirectoryTest {
         model.checkBodies("after more traffic");
         f.log.sync();
         f.close();
-        try (LogFixture again = LogFixture.open(disk.killed(), LogFixture.SMALL, LogQueueModel.BODIES)) {
+        try (LogFixture again = LogQueueModel.openLog(disk.killed())) {
             new LogQueueModel(again.log).checkBodies("after a restart");
         }
     }

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.log;
 
+import static io.raftqueue.internal.engine.log.LogQueueModel.openLog;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
@@ -15,10 +16,6 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("deterministic")
 class RecoveryDurabilityTest {
-    private static LogFixture open(SimulatedDisk disk) {
-        return LogFixture.open(disk, LogFixture.SMALL, LogQueueModel.BODIES);
-    }
-
     /** Kills a mixed workload at any operation, restarts, and cuts the power a few operations later. */
     @Test
     @Tag("slow")
@@ -35,7 +32,7 @@ class RecoveryDurabilityTest {
     }
 
     private static void traffic(SimulatedDisk disk, long seed) {
-        LogQueueModel scenario = new LogQueueModel(open(disk).log);
+        LogQueueModel scenario = new LogQueueModel(openLog(disk).log);
         Random random = new Random(seed);
         for (int step = 0; step < 60; step++) {
             if (step % 10 == 9) {
@@ -57,7 +54,7 @@ class RecoveryDurabilityTest {
         disk.restarted().faultIn(m, Fault.POWER_CUT);
         long recoveredIndex = 0;
         try {
-            LogFixture next = open(disk);
+            LogFixture next = openLog(disk);
             recoveredIndex = next.log.durableIndex();
             next.log.saveTermAndVote(next.log.term() + 1, null);
         } catch (SimulatedDisk.PowerCut cut) {
@@ -69,7 +66,7 @@ class RecoveryDurabilityTest {
             String scenario = "seed " + seed + " killed at " + n + ", cut " + m + " later, pattern " + pattern;
             SimulatedDisk crashed = disk.crash(
                     i -> kept == 0 ? false : kept == 1 ? i > 0 : kept == 2 ? i > 1 : random.nextInt(6) < kept);
-            LogQueueModel found = new LogQueueModel(open(crashed).log);
+            LogQueueModel found = new LogQueueModel(openLog(crashed).log);
             assertThat(found.log.lastIndex()).as(scenario).isGreaterThanOrEqualTo(recoveredIndex);
             found.checkBodies(scenario);
         }

@@ -42,9 +42,7 @@ class RejoinFilesTest {
             }
             queues.take(1, 30);
             queues.snapshot();
-            for (int i = 0; i < 4; i++) {
-                log.reclaim();
-            }
+            LogFixture.reclaim(log, 4);
         }
         return disk;
     }

@@ -29,7 +29,7 @@ class SalvageTest {
 
     @BeforeEach
     void writeDirectory() {
-        try (LogFixture f = LogFixture.open(disk, LogFixture.SMALL, LogQueueModel.BODIES)) {
+        try (LogFixture f = LogQueueModel.openLog(disk)) {
             LogQueueModel model = new LogQueueModel(f.log);
             model.send(1, COMPACTED, BYTES);
             for (int i = 0; i < 3; i++) {
@@ -37,9 +37,7 @@ class SalvageTest {
                 model.take(3, 1);
             }
             model.snapshot();
-            for (int i = 0; i < 8; i++) {
-                f.log.reclaim();
-            }
+            LogFixture.reclaim(f.log, 8);
             for (int id = 1; id <= ALL; id++) {
                 model.send(2, 1, BYTES);
                 if (id == IN_SNAPSHOT) {
@@ -125,7 +123,7 @@ class SalvageTest {
 
     /** Returns the IDs of queue 2 that cannot be read. Queue 1 must be complete, and a start must refuse the directory. */
     private static List<Long> lost(SimulatedDisk damaged, String file) throws IOException {
-        assertThatThrownBy(() -> LogFixture.open(damaged.killed(), LogFixture.SMALL, LogQueueModel.BODIES))
+        assertThatThrownBy(() -> LogQueueModel.openLog(damaged.killed()))
                 .hasMessageMatching("(?s).*(queue export|a newer one).*");
         try (StoppedLog stopped = StoppedLog.open(new DryRunDirectory(damaged), LogQueueModel.BODIES, true)) {
             assertThat(stopped.corruption()).contains(file);

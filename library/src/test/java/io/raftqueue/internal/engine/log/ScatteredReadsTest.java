@@ -264,9 +264,7 @@ class ScatteredReadsTest {
             log.append(List.of(new Entry(log.lastIndex() + 1, 1, false, 0, new byte[1])));
             log.publish(log.draftSnapshot(
                     new StoredSnapshot(log.lastIndex(), 1, 0, EncodedState.of(new byte[] {1}), new byte[] {9})));
-            for (int run = 0; run < 3; run++) {
-                log.reclaim();
-            }
+            LogFixture.reclaim(log, 3);
 
             assertThat(parts.metadata.bytes()).isLessThan(full / 5);
         }

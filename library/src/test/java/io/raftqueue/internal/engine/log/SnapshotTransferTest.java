@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.log;
 
+import static io.raftqueue.internal.engine.log.LogQueueModel.openLog;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -17,13 +18,9 @@ import org.junit.jupiter.api.Test;
 /** A lagging member receives the newest snapshot with all bodies in chunks, and installs it atomically. */
 @Tag("gate")
 class SnapshotTransferTest {
-    private static LogFixture open(SimulatedDisk disk) {
-        return LogFixture.open(disk, LogFixture.SMALL, LogQueueModel.BODIES);
-    }
-
     /** Returns a node with a snapshot and a partly compacted backlog in three queues. */
     private static LogQueueModel leader() {
-        LogFixture f = open(new SimulatedDisk());
+        LogFixture f = openLog(new SimulatedDisk());
         f.log.saveTermAndVote(4, null);
         LogQueueModel scenario = new LogQueueModel(f.log);
         for (int i = 0; i < 120; i++) {
@@ -32,9 +29,7 @@ class SnapshotTransferTest {
         scenario.take(1, 90);
         scenario.send(2, 1, 100_000);
         scenario.snapshot();
-        for (int i = 0; i < 4; i++) {
-            f.log.reclaim();
-        }
+        LogFixture.reclaim(f.log, 4);
         return scenario;
     }
 
@@ -65,7 +60,7 @@ class SnapshotTransferTest {
         LogQueueModel leader = leader();
         for (int chunkBytes : new int[] {1, 7, 1000, 1 << 20}) {
             SimulatedDisk disk = new SimulatedDisk();
-            LogFixture f = open(disk);
+            LogFixture f = openLog(disk);
             IncomingSnapshot receiver = f.log.receiveSnapshot();
             transfer(leader.log, receiver, chunkBytes);
             StoredSnapshot snapshot = receiver.install();
@@ -82,11 +77,11 @@ class SnapshotTransferTest {
             follower.send(3, 2, 50);
             f.log.sync();
             // The installed snapshot survives two restarts.
-            LogFixture again = open(disk.crash(n -> false));
+            LogFixture again = openLog(disk.crash(n -> false));
             new LogQueueModel(again.log).checkBodies("restarted");
             assertThat(again.log.lastIndex()).isEqualTo(leader.applied + 1);
             again.close();
-            LogFixture third = open(((SimulatedDisk) again.disk).crash(n -> false));
+            LogFixture third = openLog(((SimulatedDisk) again.disk).crash(n -> false));
             assertThat(third.log.lastIndex()).isEqualTo(leader.applied + 1);
         }
     }
@@ -94,7 +89,7 @@ class SnapshotTransferTest {
     @Test
     void chunkThatBeginsBeforeTheExpectedOffsetIsUsedFromThere() {
         LogQueueModel leader = leader();
-        LogFixture f = open(new SimulatedDisk());
+        LogFixture f = openLog(new SimulatedDisk());
         IncomingSnapshot receiver = f.log.receiveSnapshot();
         try (OutgoingSnapshot source = leader.log.openSnapshotSource(snapshot -> List.of())) {
             for (long at = 0; !receiver.complete(); at += 700) {
@@ -111,8 +106,8 @@ class SnapshotTransferTest {
     void bodiesTheReceiverHasAreSkipped() {
         for (int bodyBytes :
                 new int[] {500, 501}) { // the second size simulates a diverged history, which must not be reused
-            LogQueueModel leader = new LogQueueModel(open(new SimulatedDisk()).log);
-            LogFixture f = open(new SimulatedDisk());
+            LogQueueModel leader = new LogQueueModel(openLog(new SimulatedDisk()).log);
+            LogFixture f = openLog(new SimulatedDisk());
             LogQueueModel follower = new LogQueueModel(f.log);
             for (int i = 0; i < 400; i++) {
                 leader.send(1 + i % 2, 2, 500);
@@ -147,7 +142,7 @@ class SnapshotTransferTest {
     void memberWithFullDiskResumesAfterSnapshot() {
         LogQueueModel leader = leader();
         SimulatedDisk disk = new SimulatedDisk();
-        LogFixture f = open(disk);
+        LogFixture f = openLog(disk);
         f.log.append(LogFixture.entries(1, 3, 1, 100));
         disk.faultIn(1, SimulatedDisk.Fault.NO_SPACE);
         assertThatThrownBy(f.log::sync).isInstanceOf(NoSpaceException.class);
@@ -163,10 +158,10 @@ class SnapshotTransferTest {
 
     @Test
     void messageSpanningManyChunksArrives() {
-        LogQueueModel leader = new LogQueueModel(open(new SimulatedDisk()).log);
+        LogQueueModel leader = new LogQueueModel(openLog(new SimulatedDisk()).log);
         leader.send(1, 2, 6_000_000);
         leader.snapshot();
-        LogFixture f = open(new SimulatedDisk());
+        LogFixture f = openLog(new SimulatedDisk());
         IncomingSnapshot receiver = f.log.receiveSnapshot();
         transfer(leader.log, receiver, 512 << 10);
         receiver.install();
@@ -190,7 +185,7 @@ class SnapshotTransferTest {
             if (i % 2 == 0) {
                 ChecksumFixups.frames(broken);
             }
-            LogFixture f = open(new SimulatedDisk());
+            LogFixture f = openLog(new SimulatedDisk());
             IncomingSnapshot receiver = f.log.receiveSnapshot();
             for (int chunk = 0; chunk < 40 && !receiver.complete() && receiver.offset() < broken.length; chunk++) {
                 int from = (int) receiver.offset();
@@ -222,7 +217,7 @@ class SnapshotTransferTest {
         byte[] ofAnother = CompactedFileWriter.payload(5, 10, List.of(new byte[2], new byte[2], new byte[2]));
         byte[] withGap = CompactedFileWriter.payload(4, 11, List.of(new byte[2], new byte[2], new byte[2]));
         for (byte[] payload : List.of(new byte[3], new byte[19], shortened, ofAnother, withGap)) {
-            IncomingSnapshot receiver = open(new SimulatedDisk()).log.receiveSnapshot();
+            IncomingSnapshot receiver = openLog(new SimulatedDisk()).log.receiveSnapshot();
             ByteBuffer stream = ByteBuffer.allocate(4096).putLong(TransferFormat.MAGIC);
             stream.put(none).put(TransferFormat.frame(TransferFormat.MESSAGES, payload));
             stream.put(TransferFormat.frame(TransferFormat.END, new byte[] {0, 0, 0, 0, 0, 0, 0, 3}));
@@ -236,7 +231,7 @@ class SnapshotTransferTest {
     void chunksMayBeDuplicatedReorderedOrRequestedAgain() {
         LogQueueModel leader = leader();
         Random random = new Random(5);
-        LogFixture f = open(new SimulatedDisk());
+        LogFixture f = openLog(new SimulatedDisk());
         IncomingSnapshot receiver = f.log.receiveSnapshot();
         try (OutgoingSnapshot source = leader.log.openSnapshotSource(snapshot -> List.of())) {
             while (!receiver.complete()) {
@@ -253,7 +248,7 @@ class SnapshotTransferTest {
     void leaderDoesNotReclaimMessagesInTransfer() {
         LogQueueModel leader = leader();
         byte[] state = LogQueueModel.encode(leader.queues);
-        LogFixture f = open(new SimulatedDisk());
+        LogFixture f = openLog(new SimulatedDisk());
         IncomingSnapshot receiver = f.log.receiveSnapshot();
         try (OutgoingSnapshot source = leader.log.openSnapshotSource(snapshot -> List.of())) {
             for (int i = 0; !receiver.complete(); i++) {
@@ -274,7 +269,7 @@ class SnapshotTransferTest {
     void aLaggingNodeLosesItsOldLogAndNothingElse() {
         LogQueueModel leader = leader();
         SimulatedDisk disk = new SimulatedDisk();
-        LogFixture f = open(disk);
+        LogFixture f = openLog(disk);
         UUID candidate = new UUID(3, 3);
         f.log.saveTermAndVote(9, candidate);
         LogQueueModel old = new LogQueueModel(f.log);
@@ -306,7 +301,7 @@ class SnapshotTransferTest {
     void unfinishedOrCorruptTransferChangesNothing() {
         LogQueueModel leader = leader();
         SimulatedDisk disk = new SimulatedDisk();
-        LogFixture f = open(disk);
+        LogFixture f = openLog(disk);
         IncomingSnapshot unfinished = f.log.receiveSnapshot();
         try (OutgoingSnapshot source = leader.log.openSnapshotSource(snapshot -> List.of())) {
             unfinished.write(0, source.read(0, 3000));
@@ -328,7 +323,7 @@ class SnapshotTransferTest {
         int newStates = 0;
         for (long n = 1; ; n++) {
             SimulatedDisk disk = new SimulatedDisk();
-            LogFixture f = open(disk);
+            LogFixture f = openLog(disk);
             LogQueueModel old = new LogQueueModel(f.log);
             for (int i = 0; i < 30; i++) {
                 old.send(1 + i % 2, 2, 90);
@@ -351,7 +346,7 @@ class SnapshotTransferTest {
                 Random random = new Random(n);
                 int kept = pattern;
                 SimulatedDisk after = disk.crash(i -> kept == 0 ? false : kept == 1 || random.nextInt(4) < kept);
-                LogQueueModel found = new LogQueueModel(open(after).log);
+                LogQueueModel found = new LogQueueModel(openLog(after).log);
                 boolean isNew = found.log.snapshotIndex() == leader.applied;
                 assertThat(isNew || !finished).as("operation %s", n).isTrue();
                 assertSameState(found, isNew ? leader : old, "operation " + n + " pattern " + pattern);
@@ -359,7 +354,7 @@ class SnapshotTransferTest {
                 newStates += isNew ? 1 : 0;
                 found.send(1, 1, 5);
                 found.log.sync();
-                new LogQueueModel(open(after.crash(i -> false)).log).checkBodies("after it, operation " + n);
+                new LogQueueModel(openLog(after.crash(i -> false)).log).checkBodies("after it, operation " + n);
             }
             if (finished) {
                 break;
@@ -373,7 +368,7 @@ class SnapshotTransferTest {
     void aFullDeviceDelaysTheTransferOnly() {
         LogQueueModel leader = leader();
         SimulatedDisk disk = new SimulatedDisk();
-        LogFixture f = open(disk);
+        LogFixture f = openLog(disk);
         disk.capacity(disk.totalBytes() - disk.usableBytes() + 70_000);
         IncomingSnapshot receiver = f.log.receiveSnapshot();
         try (OutgoingSnapshot source = leader.log.openSnapshotSource(snapshot -> List.of())) {
@@ -394,13 +389,13 @@ class SnapshotTransferTest {
     /** An fsync that failed on a full disk has lost the written data, and a retry would falsely succeed. */
     @Test
     void aDeviceThatIsFullBetweenTwoFilesDelaysTheTransferOnly() {
-        LogQueueModel leader = new LogQueueModel(open(new SimulatedDisk()).log);
+        LogQueueModel leader = new LogQueueModel(openLog(new SimulatedDisk()).log);
         for (int i = 0; i < 70; i++) {
             leader.send(1, 1, 1 << 20);
         }
         leader.snapshot();
         SimulatedDisk traced = new SimulatedDisk(true);
-        LogFixture first = open(traced);
+        LogFixture first = openLog(traced);
         long opened = traced.operations();
         transfer(leader.log, first.log.receiveSnapshot(), 1 << 20);
 
@@ -408,14 +403,14 @@ class SnapshotTransferTest {
             int failingOperation = traced.trace().indexOf(operation);
             assertThat(failingOperation).isGreaterThanOrEqualTo((int) opened);
             SimulatedDisk disk = new SimulatedDisk();
-            LogFixture f = open(disk);
+            LogFixture f = openLog(disk);
             IncomingSnapshot receiver = f.log.receiveSnapshot();
             disk.faultIn(failingOperation + 1 - opened, SimulatedDisk.Fault.NO_SPACE);
             assertThat(transfer(leader.log, receiver, 1 << 20))
                     .as("reports no space to %s", operation)
                     .isTrue();
             receiver.install();
-            assertSameState(new LogQueueModel(open(disk.crash(n -> false)).log), leader, "no space to " + operation);
+            assertSameState(new LogQueueModel(openLog(disk.crash(n -> false)).log), leader, "no space to " + operation);
         }
     }
 
@@ -426,13 +421,13 @@ class SnapshotTransferTest {
         leader.log.publish(leader.log.draftSnapshot(
                 new StoredSnapshot(leader.applied, 4, 0, EncodedState.of(new byte[9 << 20]), new byte[] {9})));
         SimulatedDisk traced = new SimulatedDisk(true);
-        assertThat(transfer(leader.log, open(traced).log.receiveSnapshot(), 1 << 20))
+        assertThat(transfer(leader.log, openLog(traced).log.receiveSnapshot(), 1 << 20))
                 .isFalse();
 
         int fsync = traced.trace().indexOf("force snapshot-000000000000.snap.tmp");
         assertThat(fsync).isPositive();
         SimulatedDisk disk = new SimulatedDisk().faultIn(fsync + 1L, Fault.NO_SPACE);
-        assertThat(transfer(leader.log, open(disk).log.receiveSnapshot(), 1 << 20))
+        assertThat(transfer(leader.log, openLog(disk).log.receiveSnapshot(), 1 << 20))
                 .isTrue();
     }
 }

@@ -136,9 +136,7 @@ class SpaceAmplificationTest {
         }
         assertThat(model.log.sizeInBytes()).isGreaterThan(20 * SEGMENT);
 
-        for (int i = 0; i < 40; i++) {
-            model.send(2, 1, 40 << 10);
-        }
+        model.sendEntries(40, 2, 1, 40 << 10);
         model.snapshot();
         reclaim(model, 5);
         assertThat(model.log.disk().belowWatermark()).isFalse();
@@ -180,9 +178,7 @@ class SpaceAmplificationTest {
         LogQueueModel model = open(new SimulatedDisk(), OPTIONS);
         for (int i = 0; i < 400; i++) {
             model.send(1, 1, 4 << 10);
-            for (int note = 0; note < 9; note++) {
-                model.send(2, 1, 20);
-            }
+            model.sendEntries(9, 2, 1, 20);
         }
         model.snapshot();
         reclaim(model, 50);
@@ -199,13 +195,11 @@ class SpaceAmplificationTest {
     @Test
     void compactedFileCountStaysBounded() {
         SimulatedDisk disk = new SimulatedDisk();
-        LogFixture f = LogFixture.open(disk, LogFixture.SMALL, LogQueueModel.BODIES);
+        LogFixture f = LogQueueModel.openLog(disk);
         LogQueueModel model = new LogQueueModel(f.log);
         for (int i = 0; i < 1_000; i++) {
             model.send(2, 1, 20);
-            for (int k = 0; k < 10; k++) {
-                model.send(1, 1, 400);
-            }
+            model.sendEntries(10, 1, 1, 400);
             model.take(1, 10);
             model.snapshot();
             f.log.reclaim();
@@ -213,7 +207,7 @@ class SpaceAmplificationTest {
         assertThat(disk.list()).filteredOn(name -> name.startsWith("carried-")).hasSizeLessThan(20);
         model.checkBodies("joined");
         f.close();
-        try (LogFixture after = LogFixture.open(disk.killed(), LogFixture.SMALL, LogQueueModel.BODIES)) {
+        try (LogFixture after = LogQueueModel.openLog(disk.killed())) {
             new LogQueueModel(after.log).checkBodies("merged, after a restart");
         }
     }
@@ -261,9 +255,7 @@ class SpaceAmplificationTest {
     @Test
     void slowTransferPinsOnlyItsOwnMessages() {
         LogQueueModel model = open(new SimulatedDisk(), OPTIONS);
-        for (int i = 0; i < 100; i++) {
-            model.send(1, 1, 4 << 10);
-        }
+        model.sendEntries(100, 1, 1, 4 << 10);
         model.snapshot();
         try (OutgoingSnapshot source = model.log.openSnapshotSource(snapshot -> List.of())) {
             byte[] before = source.read(0, Integer.MAX_VALUE);
@@ -287,9 +279,7 @@ class SpaceAmplificationTest {
         SimulatedDisk disk = new SimulatedDisk().capacity(40 * SEGMENT);
         LogQueueModel model =
                 open(disk, LogOptions.defaults().withSegmentBytes(SEGMENT).withWatermark(10 * SEGMENT, 0.5));
-        for (int i = 0; i < 400; i++) {
-            model.send(1, 1, 4 << 10);
-        }
+        model.sendEntries(400, 1, 1, 4 << 10);
         model.snapshot();
         try (OutgoingSnapshot source = model.log.openSnapshotSource(snapshot -> List.of())) {
             assertThat(source.read(0, 1 << 10)).hasSize(1 << 10);

@@ -60,16 +60,14 @@ final class StoppedNode {
     /** Returns a directory with full segments, a snapshot, summaries and a compacted file. */
     static SimulatedDisk withMessages() {
         SimulatedDisk disk = new SimulatedDisk();
-        LogFixture f = LogFixture.open(disk, LogFixture.SMALL, LogQueueModel.BODIES);
+        LogFixture f = LogQueueModel.openLog(disk);
         LogQueueModel scenario = new LogQueueModel(f.log);
         for (int i = 0; i < 90; i++) {
             scenario.send(i % 10 == 0 ? 2 : 1, 1, 150);
         }
         scenario.take(1, 40);
         scenario.snapshot();
-        for (int i = 0; i < 4; i++) {
-            f.log.reclaim();
-        }
+        LogFixture.reclaim(f.log, 4);
         scenario.send(2, 3, 100);
         scenario.take(1, 1);
         f.close();
@@ -83,7 +81,7 @@ final class StoppedNode {
      */
     static boolean servesMessages(SimulatedDisk corrupted, String scenario) {
         try {
-            LogFixture f = LogFixture.open(corrupted, LogFixture.SMALL, LogQueueModel.BODIES);
+            LogFixture f = LogQueueModel.openLog(corrupted);
             LogQueueModel found = new LogQueueModel(f.log);
             assertThat(found.queues.get(1L)).as(scenario).containsExactly(42, 82);
             assertThat(found.queues.get(2L)).as(scenario).containsExactly(1, 13);

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.log;
 
+import static io.raftqueue.internal.engine.log.LogQueueModel.openLog;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.engine.log.SnapshotFile.LiveQueue;
@@ -15,10 +16,6 @@ import org.junit.jupiter.api.Test;
 /** The taken messages that a transfer announces must be valid, and all of them must arrive. */
 @Tag("deterministic")
 class TakenMessagesFramesTest {
-    private static LogFixture open(SimulatedDisk disk) {
-        return LogFixture.open(disk, LogFixture.SMALL, LogQueueModel.BODIES);
-    }
-
     @Test
     void invalidFirstFrameRestartsTheTransfer() {
         MessageRange good = new MessageRange(4, 2, 3);
@@ -107,7 +104,7 @@ class TakenMessagesFramesTest {
     }
 
     private static boolean completes(byte[]... frames) {
-        IncomingSnapshot receiver = open(new SimulatedDisk()).log.receiveSnapshot();
+        IncomingSnapshot receiver = openLog(new SimulatedDisk()).log.receiveSnapshot();
         write(receiver, frames);
         boolean complete = receiver.complete();
         assertThat(receiver.offset() > 0).as("either completed or restarted").isEqualTo(complete);
@@ -116,7 +113,7 @@ class TakenMessagesFramesTest {
     }
 
     private static long afterFirstFrame(byte[] frame) {
-        IncomingSnapshot receiver = open(new SimulatedDisk()).log.receiveSnapshot();
+        IncomingSnapshot receiver = openLog(new SimulatedDisk()).log.receiveSnapshot();
         write(receiver, frame);
         return receiver.offset();
     }

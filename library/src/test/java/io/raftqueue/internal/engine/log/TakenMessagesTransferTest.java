@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.log;
 
+import static io.raftqueue.internal.engine.log.LogQueueModel.openLog;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.engine.log.SnapshotFile.LiveQueue;
@@ -18,19 +19,13 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("deterministic")
 class TakenMessagesTransferTest {
-    private static LogFixture open(SimulatedDisk disk) {
-        return LogFixture.open(disk, LogFixture.SMALL, LogQueueModel.BODIES);
-    }
-
     /**
      * Returns a leader on which 10 of 30 messages of queue 1 and all 8 of queue 2 are taken, and queue 3 is deleted.
      */
     private static LogQueueModel leader() {
-        LogQueueModel model = new LogQueueModel(open(new SimulatedDisk()).log);
+        LogQueueModel model = new LogQueueModel(openLog(new SimulatedDisk()).log);
         model.log.saveTermAndVote(4, null);
-        for (int i = 0; i < 10; i++) {
-            model.send(1, 3, 300);
-        }
+        model.sendEntries(10, 1, 3, 300);
         model.send(2, 8, 100);
         model.send(3, 4, 100);
         model.take(1, 10);
@@ -92,7 +87,7 @@ class TakenMessagesTransferTest {
         LogQueueModel leader = leader();
         byte[] stream = stream(leader.log, WANTED);
         for (int chunkBytes : new int[] {1, 77, stream.length}) {
-            LogFixture f = open(new SimulatedDisk());
+            LogFixture f = openLog(new SimulatedDisk());
             received(f.log, stream, chunkBytes).install();
             LogQueueModel follower = new LogQueueModel(f.log);
             assertThat(LogQueueModel.encode(follower.queues)).isEqualTo(LogQueueModel.encode(leader.queues));
@@ -108,13 +103,13 @@ class TakenMessagesTransferTest {
 
     @Test
     void countersExcludeTakenMessages() {
-        LogQueueModel leader = new LogQueueModel(open(new SimulatedDisk()).log);
+        LogQueueModel leader = new LogQueueModel(openLog(new SimulatedDisk()).log);
         for (int i = 0; i < 40; i++) {
             leader.send(1, 50, 10);
         }
         leader.take(1, 1900);
         leader.snapshot();
-        List<LogFixture> both = List.of(open(new SimulatedDisk()), open(new SimulatedDisk()));
+        List<LogFixture> both = List.of(openLog(new SimulatedDisk()), openLog(new SimulatedDisk()));
         installed(both.get(0).log, stream(leader.log, List.of()));
         installed(both.get(1).log, stream(leader.log, List.of(new MessageRange(1, 1, 1))));
         for (LogFixture f : both) {
@@ -136,7 +131,7 @@ class TakenMessagesTransferTest {
         leader.take(1, 20);
         leader.snapshot();
         SimulatedDisk disk = new SimulatedDisk();
-        LogFixture f = open(disk);
+        LogFixture f = openLog(disk);
         installed(f.log, stream(leader.log, List.of(new MessageRange(1, 5, 3), new MessageRange(2, 1, 8))));
         f.log.reclaim();
         assertThat(readable(f.log, 1, 31)).containsExactly(5L, 6L, 7L);
@@ -152,7 +147,7 @@ class TakenMessagesTransferTest {
     void takenMessagesSurviveCompaction() {
         LogQueueModel leader = leader();
         SimulatedDisk disk = new SimulatedDisk();
-        LogFixture f = open(disk);
+        LogFixture f = openLog(disk);
         installed(f.log, stream(leader.log, List.of(new MessageRange(1, 2, 1))));
         LogQueueModel follower = new LogQueueModel(f.log);
         List<String> before =
@@ -173,17 +168,15 @@ class TakenMessagesTransferTest {
         LogQueueModel leader = leader();
         byte[] stream = stream(leader.log, WANTED);
         SimulatedDisk disk = new SimulatedDisk();
-        installed(open(disk).log, stream);
-        LogFixture again = open(disk.crash(n -> false));
+        installed(openLog(disk).log, stream);
+        LogFixture again = openLog(disk.crash(n -> false));
         LogQueueModel follower = new LogQueueModel(again.log);
         assertThat(LogQueueModel.encode(follower.queues)).isEqualTo(LogQueueModel.encode(leader.queues));
         follower.checkBodies("restarted");
         assertThat(readable(again.log, 1, 11)).isEmpty();
         follower.take(1, 20);
         follower.snapshot();
-        for (int i = 0; i < 3; i++) {
-            again.log.reclaim();
-        }
+        LogFixture.reclaim(again.log, 3);
         assertThat(((SimulatedDisk) again.disk).list()).noneMatch(name -> name.startsWith("carried-"));
     }
 
@@ -200,9 +193,9 @@ class TakenMessagesTransferTest {
     @Test
     void receiverForwardsTakenMessages() {
         LogQueueModel leader = leader();
-        LogFixture second = open(new SimulatedDisk());
+        LogFixture second = openLog(new SimulatedDisk());
         installed(second.log, stream(leader.log, WANTED));
-        LogFixture third = open(new SimulatedDisk());
+        LogFixture third = openLog(new SimulatedDisk());
         installed(third.log, stream(second.log, List.of(new MessageRange(1, 1, 10), new MessageRange(2, 3, 1))));
         assertThat(readable(third.log, 1, 11)).containsExactly(2L, 3L, 4L, 7L, 8L);
         assertThat(readable(third.log, 2, 9)).containsExactly(3L);

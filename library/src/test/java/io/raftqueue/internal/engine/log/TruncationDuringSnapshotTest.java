@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Timeout;
 class TruncationDuringSnapshotTest {
     private final SimulatedDisk disk = new SimulatedDisk();
     private final SlowDisk slow = new SlowDisk(disk);
-    private final LogFixture f = LogFixture.open(slow, LogFixture.SMALL, LogQueueModel.BODIES);
+    private final LogFixture f = LogQueueModel.openLog(slow);
     private final LogQueueModel model = new LogQueueModel(f.log);
 
     private int segments() {
@@ -69,9 +69,7 @@ class TruncationDuringSnapshotTest {
         model.take(1, 7);
         appendUncommitted(1); // does not fit into the same segment
         model.snapshot();
-        for (int i = 0; i < 3; i++) {
-            f.log.reclaim();
-        }
+        LogFixture.reclaim(f.log, 3);
 
         f.log.truncateFrom(model.applied + 1);
         f.log.reclaim();

@@ -106,9 +106,7 @@ class WideLogTest {
         }
 
         Node reclaim() {
-            for (int run = 0; run < 3; run++) {
-                log.reclaim();
-            }
+            LogFixture.reclaim(log, 3);
             return this;
         }
 

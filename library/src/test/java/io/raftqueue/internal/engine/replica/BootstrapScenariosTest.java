@@ -25,7 +25,7 @@ class BootstrapScenariosTest {
         NodeScenario scenario = grownCluster(initialMembers);
         List<SimulatedMember> lost = List.copyOf(scenario.nodes.members.subList(0, initialMembers));
         lost.forEach(scenario.nodes::wipe);
-        scenario.within(30, () -> scenario.leaderOrNull() != null);
+        scenario.awaitLeader();
         lost.forEach(scenario.nodes::start);
 
         assertSingleCluster(scenario);
@@ -51,7 +51,7 @@ class BootstrapScenariosTest {
         NodeScenario scenario = grownCluster(2);
         List<SimulatedMember> lost = List.copyOf(scenario.nodes.members.subList(0, 2));
         lost.forEach(scenario.nodes::wipe);
-        scenario.within(30, () -> scenario.leaderOrNull() != null);
+        scenario.awaitLeader();
         lost.forEach(scenario.nodes::start);
         lost.get(0).paused = true;
         scenario.advance(5);
@@ -66,7 +66,7 @@ class BootstrapScenariosTest {
         NodeScenario scenario = grownCluster(1);
         SimulatedMember lost = scenario.nodes.members.get(0);
         scenario.nodes.wipe(lost);
-        scenario.within(30, () -> scenario.leaderOrNull() != null);
+        scenario.awaitLeader();
         scenario.nodes.network.oneWayNanos = 400 * SimulatedNodes.MILLI;
         scenario.nodes.start(lost);
 
@@ -78,7 +78,7 @@ class BootstrapScenariosTest {
         NodeScenario scenario = grownCluster(2);
         SimulatedMember lost = scenario.nodes.members.get(0);
         scenario.nodes.wipe(lost);
-        scenario.within(30, () -> scenario.leaderOrNull() != null);
+        scenario.awaitLeader();
         scenario.nodes.toleratesStops = true;
         scenario.nodes.network.oneWayNanos = 400 * SimulatedNodes.MILLI;
         lost.begin = new Begin.Bootstrap();

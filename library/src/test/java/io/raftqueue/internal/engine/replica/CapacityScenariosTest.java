@@ -559,7 +559,7 @@ class CapacityScenariosTest {
         }
         member.heapBytes = heap;
         scenario.nodes.start(member);
-        scenario.within(30, () -> scenario.leaderOrNull() != null);
+        scenario.awaitLeader();
         scenario.advance(2);
     }
 

@@ -119,7 +119,7 @@ class DurationsSimulationTest {
         List.copyOf(scenario.nodes.members).forEach(m -> scenario.nodes.crash(m, false));
         scenario.advance(seconds);
         List.copyOf(scenario.nodes.members).forEach(scenario.nodes::start);
-        scenario.within(30, () -> scenario.leaderOrNull() != null);
+        scenario.awaitLeader();
         starts++;
     }
 
@@ -129,7 +129,7 @@ class DurationsSimulationTest {
         scenario.advance(seconds);
         scenario.nodes.members.forEach(m -> m.paused = false);
         scenario.advance(1); // the old leader may remain leader briefly
-        scenario.within(30, () -> scenario.leaderOrNull() != null);
+        scenario.awaitLeader();
         starts++;
     }
 
@@ -141,7 +141,7 @@ class DurationsSimulationTest {
         millisWithLeader += scenario.nodes.members.size() > 1 ? seconds * 1_000L - 2_000 : 0;
         leader.paused = false;
         scenario.advance(1);
-        scenario.within(30, () -> scenario.leaderOrNull() != null);
+        scenario.awaitLeader();
         starts++;
     }
 
@@ -152,8 +152,7 @@ class DurationsSimulationTest {
     private long send(String queue, long delay, long timeToLive, String key) {
         var body = new MessageBody(new byte[10], "text/plain", Map.of(), 0, key);
         var sending = new SendingCommand.OutgoingMessage(body, delay, timeToLive);
-        Result sent = scenario.awaitResult(
-                scenario.submit(scenario.leader(), new SendingCommand.SendEach(queue, List.of(sending)), 30));
+        Result sent = scenario.apply(new SendingCommand.SendEach(queue, List.of(sending)));
         return ((Result.SentEach) sent).ids().get(0);
     }
 
@@ -176,7 +175,7 @@ class DurationsSimulationTest {
 
     private void take(String queue, LongConsumer check) {
         pass(1); // due messages become ready
-        Result taken = scenario.awaitResult(scenario.submit(scenario.leader(), new Command.Take(queue, 1_000), 30));
+        Result taken = scenario.apply(new Command.Take(queue, 1_000));
         if (taken instanceof Result.Taken run
                 && run.count() > 0) { // otherwise the queue is empty or does not exist yet
             for (long id = run.firstId(); id < run.firstId() + run.count(); id++) {
@@ -211,8 +210,7 @@ class DurationsSimulationTest {
                 stopAll(1);
             }
         }
-        Result result = scenario.awaitResult(
-                scenario.submit(scenario.leader(), new DeliveryCommand.Lease("leased", 1, 0, LEASE_MILLIS, 7), 30));
+        Result result = scenario.apply(new DeliveryCommand.Lease("leased", 1, 0, LEASE_MILLIS, 7));
         boolean delivered = ((Result.Leased) result).count() > 0;
         if (lease != null && delivered) {
             assertThat(millisWithLeader)

@@ -47,7 +47,7 @@ class ExpiredKeysTest {
     }
 
     private void apply(Command command) {
-        assertThat(scenario.awaitResult(scenario.submit(scenario.leader(), command, 30)))
+        assertThat(scenario.apply(command))
                 .isNotInstanceOf(Result.Refused.class);
     }
 }

@@ -134,7 +134,7 @@ class FullDiskScenariosTest {
             member.disk.capacity(DISK);
             scenario.nodes.start(member);
         }
-        scenario.within(30, () -> scenario.leaderOrNull() != null);
+        scenario.awaitLeader();
         scenario.advance(4);
     }
 

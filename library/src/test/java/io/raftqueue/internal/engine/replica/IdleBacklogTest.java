@@ -23,7 +23,7 @@ class IdleBacklogTest {
     private NodeScenario scenario;
 
     private void run(Command command) {
-        scenario.awaitResult(scenario.submit(scenario.leader(), command, 30));
+        scenario.apply(command);
     }
 
     private void fill(String queue, Map<Setting, Long> settings) {
@@ -68,9 +68,7 @@ class IdleBacklogTest {
         SimulatedMember node = scenario.leader();
         var old = new SendingCommand.OutgoingMessage(ReplicasFixture.body("a"), HOUR, -1);
         run(new SendingCommand.SendEach(NodeScenario.QUEUE, Collections.nCopies(2_500, old)));
-        for (int i = 0; i < 3; i++) {
-            scenario.awaitResult(scenario.send(node, 1 << 20, 30));
-        }
+        scenario.sendInTurn(node, 3, 1 << 20, 30);
         run(new Command.Take(NodeScenario.QUEUE, 3));
         node.disk.fsyncLatency(() -> FSYNC_MILLIS * SimulatedNodes.MILLI);
         awaitRewrite(node);

@@ -26,9 +26,7 @@ class LateSurvivorScenariosTest {
         List<SimulatedMember> lost = scenario.followers();
         Map<SimulatedMember, SimulatedDisk> backups = new HashMap<>();
         lost.forEach(member -> backups.put(member, member.disk.killed()));
-        for (int i = 0; i < 50; i++) {
-            scenario.awaitResult(scenario.send(survivor, 100, 30));
-        }
+        scenario.sendInTurn(survivor, 50, 100, 30);
         List.copyOf(scenario.nodes.members).forEach(member -> scenario.nodes.crash(member, false));
         scenario.nodes.restored();
         scenario.advance(5);
@@ -37,11 +35,11 @@ class LateSurvivorScenariosTest {
             member.disk.put("restored", new byte[0]);
             scenario.nodes.start(member);
         }
-        scenario.within(30, () -> scenario.leaderOrNull() != null);
+        scenario.awaitLeader();
         for (int i = 0; i < sentSince; i++) {
             scenario.awaitResult(scenario.send(scenario.leader(), 1_000, 30));
         }
-        scenario.awaitResult(scenario.submit(scenario.leader(), new Command.Take(NodeScenario.QUEUE, sentSince), 30));
+        scenario.apply(new Command.Take(NodeScenario.QUEUE, sentSince));
         scenario.leader().core.snapshots.take();
         scenario.within(60, () -> scenario.leader().core.log.termAt(10) == -1);
 
@@ -66,9 +64,7 @@ class LateSurvivorScenariosTest {
                 .consensus
                 .transferLeadership(survivor.incarnation(), scenario.leader().now());
         scenario.within(30, () -> scenario.leaderOrNull() == survivor);
-        for (int i = 0; i < 20; i++) {
-            scenario.awaitResult(scenario.send(survivor, 100, 30));
-        }
+        scenario.sendInTurn(survivor, 20, 100, 30);
         List.copyOf(scenario.nodes.members).forEach(member -> scenario.nodes.crash(member, false));
         scenario.nodes.restored();
         for (SimulatedMember member : lost) {
@@ -77,7 +73,7 @@ class LateSurvivorScenariosTest {
             member.disk.put("restored", new byte[0]);
             scenario.nodes.start(member);
         }
-        scenario.within(30, () -> scenario.leaderOrNull() != null);
+        scenario.awaitLeader();
         for (int i = 0; i < 10; i++) {
             scenario.awaitResult(scenario.send(scenario.leader(), 50, 30));
         }

@@ -19,7 +19,7 @@ class MachineSleepTest {
     private NodeScenario scenario = new NodeScenario(1);
 
     private Result apply(Command command) {
-        return scenario.awaitResult(scenario.submit(scenario.leader(), command, 30));
+        return scenario.apply(command);
     }
 
     private void send(String queue, long delay, long timeToLive) {

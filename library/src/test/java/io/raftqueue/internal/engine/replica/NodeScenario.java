@@ -39,7 +39,7 @@ final class NodeScenario {
         this(new SimulatedNodes(1));
         nodes.logOptions = nodes.logOptions.withRetainedBytes(retainedBytes);
         nodes.bootstrap(voters);
-        within(30, () -> leader() != null);
+awaitLeader();
     }
 
     /** Starts no member. */
@@ -74,6 +74,18 @@ final class NodeScenario {
         CompletableFuture<Result> result = new CompletableFuture<>();
         at.submit(command, result, seconds * 1_000_000_000L);
         return result;
+    }
+
+    /** Runs the cluster until the command, submitted on the leader, has its result. */
+    Result apply(Command command) {
+        return awaitResult(submit(leader(), command, 30));
+    }
+
+    /** Sends messages one after the other, each as soon as the last is stored. */
+    void sendInTurn(SimulatedMember at, int messages, int bytes, long seconds) {
+        for (int i = 0; i < messages; i++) {
+            awaitResult(send(at, bytes, seconds));
+        }
     }
 
     /** Sends a join or remove request to a member. */
@@ -113,7 +125,16 @@ final class NodeScenario {
     }
 
     void advance(int seconds) {
-        for (int i = 0; i < seconds * 1000 / STEP_MILLIS; i++) {
+        step(seconds * 1000 / STEP_MILLIS);
+    }
+
+    /** Waits until a leader is ready. */
+    void awaitLeader() {
+        within(30, () -> leader() != null);
+    }
+
+    void step(int steps) {
+        for (int i = 0; i < steps; i++) {
             step();
         }
     }

@@ -32,9 +32,7 @@ class PromotionScenariosTest {
                 () -> leader.core.consensus.followers(leader.now()).stream()
                         .anyMatch(f -> !f.member().voter() && f.match() > 0));
         scenario.nodes.crash(doomed, false);
-        for (int i = 0; i < 120; i++) {
-            scenario.step();
-        }
+        scenario.step(120);
         scenario.network = (to, message) -> true;
         scenario.within(1, () -> leader.core.consensus.configurationCommitted());
         assertThat(leader.leads()).isTrue();

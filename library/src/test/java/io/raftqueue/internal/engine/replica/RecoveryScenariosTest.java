@@ -118,7 +118,7 @@ class RecoveryScenariosTest {
         for (int i = 0; i < 20; i++) {
             send(scenario.leader());
         }
-        scenario.awaitResult(scenario.submit(scenario.leader(), new Command.Take(NodeScenario.QUEUE, 20), 30));
+        scenario.apply(new Command.Take(NodeScenario.QUEUE, 20));
         survivor.core.snapshots.take();
         scenario.within(60, () -> survivor.core.log.firstIndex() > 5);
         lastIdBeforeTheLoss();
@@ -175,7 +175,7 @@ class RecoveryScenariosTest {
         lastIdBeforeTheLoss();
         recoverSurvivor();
         others.forEach(scenario.nodes::start);
-        scenario.within(30, () -> scenario.leaderOrNull() != null);
+        scenario.awaitLeader();
         scenario.nodes.start(survivor);
         scenario.advance(20);
 

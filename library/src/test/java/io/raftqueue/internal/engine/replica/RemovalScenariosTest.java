@@ -59,9 +59,7 @@ class RemovalScenariosTest {
 
         CompletableFuture<JoinOutcome> removal = scenario.requestChange(next, Admin.Kind.REMOVE, leader, 10);
         scenario.within(1, next.core::ready);
-        for (int i = 0; i < 30; i++) {
-            scenario.step();
-        }
+        scenario.step(30);
         assertThat(removal).isNotDone();
         scenario.network = (to, message) -> true;
         scenario.within(5, removal::isDone);

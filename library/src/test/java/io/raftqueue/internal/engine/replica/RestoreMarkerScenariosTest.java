@@ -39,7 +39,7 @@ class RestoreMarkerScenariosTest {
         for (int i = 0; i < 20; i++) {
             send();
         }
-        scenario.awaitResult(scenario.submit(scenario.leader(), new Command.Take(NodeScenario.QUEUE, 20), 30));
+        scenario.apply(new Command.Take(NodeScenario.QUEUE, 20));
         scenario.leader().core.snapshots.take();
         scenario.within(60, () -> scenario.leader().core.log.termAt(held) == -1);
         long before = send();
@@ -88,7 +88,7 @@ class RestoreMarkerScenariosTest {
         scenario.nodes.crash(restarted, false);
         scenario.network = (to, message) -> true;
         scenario.nodes.start(restarted);
-        scenario.within(30, () -> scenario.leaderOrNull() != null);
+        scenario.awaitLeader();
         long before = send();
 
         elect(restarted);

@@ -76,9 +76,7 @@ class SettingsChangesTest {
         scenario.within(10, () -> leader.core.state().stats("a") != null);
         long index = leader.core.state().appliedIndex();
         scenario.awaitResult(scenario.submit(leader, new Command.DeleteQueue("deleted"), 30));
-        for (int i = 0; i < 200; i++) {
-            scenario.awaitResult(scenario.send(leader, 1_000, 30));
-        }
+        scenario.sendInTurn(leader, 200, 1_000, 30);
         scenario.awaitResult(scenario.submit(leader, new Command.DeleteQueue(NodeScenario.QUEUE), 30));
         leader.core.snapshots.take();
         scenario.within(60, () -> leader.core.log.termAt(index) == -1);

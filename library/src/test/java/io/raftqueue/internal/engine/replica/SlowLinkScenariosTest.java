@@ -23,17 +23,13 @@ class SlowLinkScenariosTest {
     private final SimulatedMember remote = scenario.followers().get(0);
 
     private void fill() {
-        for (int i = 0; i < MESSAGES; i++) {
-            scenario.awaitResult(scenario.send(leader, BYTES, 60));
-        }
+        scenario.sendInTurn(leader, MESSAGES, BYTES, 60);
     }
 
     private void fallBehind() {
         long held = remote.core.log.lastIndex();
         scenario.nodes.crash(remote, false);
-        for (int i = 0; i < 3; i++) {
-            scenario.awaitResult(scenario.send(leader, BYTES, 60));
-        }
+        scenario.sendInTurn(leader, 3, BYTES, 60);
         scenario.awaitResult(scenario.submit(leader, new Command.Take(NodeScenario.QUEUE, 3), 60));
         fill();
         leader.core.snapshots.take();

@@ -44,7 +44,7 @@ class SnapshotsOnBusyDiskTest {
 
         node.crash(false);
         node.start();
-        scenario.within(30, () -> scenario.leaderOrNull() != null);
+        scenario.awaitLeader();
         assertThat(node.core.stateWatcher.of("default").depth()).isEqualTo(4);
     }
 
@@ -139,7 +139,7 @@ class SnapshotsOnBusyDiskTest {
         node.crash(false);
         node.start();
 
-        scenario.within(30, () -> scenario.leaderOrNull() != null);
+        scenario.awaitLeader();
         assertThat(node.core.stateWatcher.of("default").depth()).isEqualTo(21);
     }
 }

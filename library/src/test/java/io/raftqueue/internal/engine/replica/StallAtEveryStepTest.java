@@ -107,8 +107,8 @@ class StallAtEveryStepTest {
         }
 
         private Result call(Command command) {
-            scenario.within(30, () -> scenario.leaderOrNull() != null);
-            return scenario.awaitResult(scenario.submit(scenario.leader(), command, 30));
+            scenario.awaitLeader();
+            return scenario.apply(command);
         }
     }
 }

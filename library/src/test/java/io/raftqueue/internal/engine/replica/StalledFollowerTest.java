@@ -33,12 +33,10 @@ class StalledFollowerTest {
     @Test
     void delayElapsesDuringStaggeredPause() {
         NodeScenario scenario = new NodeScenario(3);
-        scenario.awaitResult(scenario.submit(scenario.leader(), send(30_000, -1, NodeScenario.QUEUE), 30));
+        scenario.apply(send(30_000, -1, NodeScenario.QUEUE));
         scenario.advance(1);
         scenario.followers().forEach(m -> m.paused = true);
-        for (int i = 0; i < 25; i++) {
-            scenario.step();
-        }
+        scenario.step(25);
         scenario.nodes.members.forEach(m -> m.paused = true);
         scenario.advance(60);
         scenario.nodes.members.forEach(m -> m.paused = false);
@@ -51,10 +49,10 @@ class StalledFollowerTest {
                     }
                 });
         scenario.advance(5);
-        scenario.within(30, () -> scenario.leaderOrNull() != null);
+        scenario.awaitLeader();
 
         Result taken =
-                scenario.awaitResult(scenario.submit(scenario.leader(), new Command.Take(NodeScenario.QUEUE, 1), 30));
+                scenario.apply(new Command.Take(NodeScenario.QUEUE, 1));
 
         assertThat(((Result.Taken) taken).count())
                 .as("a delay of 30 s, after 66 s")

@@ -33,9 +33,7 @@ class TransferScenariosTest {
     private void fallBehind() {
         long held = lagging.core.log.lastIndex();
         scenario.nodes.crash(lagging, false);
-        for (int i = 0; i < 8; i++) {
-            scenario.awaitResult(scenario.send(leader, BIG, 60));
-        }
+        scenario.sendInTurn(leader, 8, BIG, 60);
         scenario.awaitResult(scenario.submit(leader, new Command.Take(NodeScenario.QUEUE, 2), 60));
         leader.core.snapshots.take();
         scenario.within(60, () -> leader.core.log.termAt(held) == -1);
@@ -158,9 +156,7 @@ class TransferScenariosTest {
         Result.Taken taken = (Result.Taken)
                 scenario.awaitResult(scenario.submit(lagging, new Command.Take(NodeScenario.QUEUE, 2), 60));
         scenario.nodes.isolate(lagging);
-        for (int i = 0; i < 4; i++) {
-            scenario.awaitResult(scenario.send(leader, BIG, 60));
-        }
+        scenario.sendInTurn(leader, 4, BIG, 60);
         compactLog();
         reconnect();
         scenario.within(60, () -> chunks > 0 && lagging.core.log.snapshotIndex() >= leader.core.log.snapshotIndex());
@@ -278,9 +274,7 @@ class TransferScenariosTest {
         for (int round = 0; round < 200 && (transfers.isEmpty() || lag() > 4); round++) {
             chunks = 0;
             serveThree();
-            for (int i = 0; i < 20; i++) {
-                scenario.step();
-            }
+            scenario.step(20);
         }
         assertThat(lag()).isLessThanOrEqualTo(4);
         assertThat(transfers).hasSize(1);
@@ -297,9 +291,7 @@ class TransferScenariosTest {
     }
 
     private void serveThree() {
-        for (int i = 0; i < 3; i++) {
-            scenario.awaitResult(scenario.send(leader, 1000, 60));
-        }
+        scenario.sendInTurn(leader, 3, 1000, 60);
         scenario.awaitResult(scenario.submit(leader, new Command.Take(NodeScenario.QUEUE, 3), 60));
     }
 

@@ -1,5 +1,8 @@
 package io.raftqueue.internal.engine.replica;
 
+import io.raftqueue.internal.engine.log.ClockCheckpoint;
+import io.raftqueue.NodeOptions.Begin;
+import io.raftqueue.internal.engine.replica.runtime.ReplicasFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.model.command.Command;
@@ -15,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests durations across full cluster restarts while the wall clocks keep running. */
+/** Tests durations across restarts, power cuts and pauses of the whole cluster, while the wall clocks keep running. */
 @Tag("deterministic")
 class WallClockScenariosTest {
     private static MessageBody body(String key) {
@@ -23,29 +26,30 @@ class WallClockScenariosTest {
     }
 
     private static long send(NodeScenario scenario, long delaySeconds, long timeToLiveSeconds, String key) {
-        Result sent = scenario.awaitResult(scenario.submit(
-                scenario.leader(),
-                new SendingCommand.SendEach(
+        Result sent = scenario.apply(new SendingCommand.SendEach(
                         NodeScenario.QUEUE,
                         List.of(new SendingCommand.OutgoingMessage(
                                 body(key),
                                 delaySeconds > 0 ? delaySeconds * 1_000 : -1,
-                                timeToLiveSeconds > 0 ? timeToLiveSeconds * 1_000 : -1))),
-                30));
+                                timeToLiveSeconds > 0 ? timeToLiveSeconds * 1_000 : -1))));
         return ((Result.SentEach) sent).ids().get(0);
     }
 
     private static int taken(NodeScenario scenario) {
         Result taken =
-                scenario.awaitResult(scenario.submit(scenario.leader(), new Command.Take(NodeScenario.QUEUE, 1), 30));
+                scenario.apply(new Command.Take(NodeScenario.QUEUE, 1));
         return ((Result.Taken) taken).count();
     }
 
     private static void restartAllAfter(NodeScenario scenario, int seconds) {
         List.copyOf(scenario.nodes.members).forEach(m -> scenario.nodes.crash(m, false));
-        scenario.advance(seconds);
+startAllAfter(scenario, seconds);
+    }
+
+    private static void startAllAfter(NodeScenario scenario, int seconds) {
+scenario.advance(seconds);
         List.copyOf(scenario.nodes.members).forEach(scenario.nodes::start);
-        scenario.within(30, () -> scenario.leaderOrNull() != null);
+        scenario.awaitLeader();
     }
 
     @ParameterizedTest
@@ -79,8 +83,7 @@ class WallClockScenariosTest {
     void leasePausesDuringOutageAndExpiresAcrossShortRuns(int voters) {
         NodeScenario scenario = new NodeScenario(voters);
         send(scenario, 0, 0, null);
-        scenario.awaitResult(
-                scenario.submit(scenario.leader(), new DeliveryCommand.Lease(NodeScenario.QUEUE, 1, 0, 8_000, 7), 30));
+        scenario.apply(new DeliveryCommand.Lease(NodeScenario.QUEUE, 1, 0, 8_000, 7));
         restartAllAfter(scenario, 60);
         assertThat(taken(scenario))
                 .as("the lease does not run during the outage")
@@ -112,13 +115,12 @@ class WallClockScenariosTest {
         NodeScenario scenario = new NodeScenario(voters);
         send(scenario, 0, 0, null);
         send(scenario, 30, 0, null);
-        scenario.awaitResult(
-                scenario.submit(scenario.leader(), new DeliveryCommand.Lease(NodeScenario.QUEUE, 1, 0, 8_000, 7), 30));
+        scenario.apply(new DeliveryCommand.Lease(NodeScenario.QUEUE, 1, 0, 8_000, 7));
         scenario.nodes.members.forEach(m -> m.paused = true);
         scenario.advance(60);
         scenario.nodes.members.forEach(m -> m.paused = false);
         scenario.advance(2);
-        scenario.within(30, () -> scenario.leaderOrNull() != null);
+        scenario.awaitLeader();
         assertThat(taken(scenario)).as("the delayed one is due").isEqualTo(1);
         assertThat(taken(scenario)).as("the other one is still leased").isZero();
         scenario.advance(9);
@@ -129,14 +131,145 @@ class WallClockScenariosTest {
     @Test
     void deduplicationWindowHoldsDespiteClockDrift() {
         NodeScenario scenario = new NodeScenario(3);
-        scenario.awaitResult(scenario.submit(
-                scenario.leader(),
-                new Command.Configure(NodeScenario.QUEUE, Map.of(Setting.DEDUPLICATION_WINDOW, 60_000L)),
-                30));
+        scenario.apply(new Command.Configure(NodeScenario.QUEUE, Map.of(Setting.DEDUPLICATION_WINDOW, 60_000L)));
         scenario.leader().clockRate = 0.5;
         scenario.advance(140);
         long first = send(scenario, 0, 0, "once");
         restartAllAfter(scenario, 5);
         assertThat(send(scenario, 0, 0, "once")).isEqualTo(first);
+    }
+
+    private static void powerCut(NodeScenario scenario, int seconds) {
+        for (SimulatedMember member : scenario.nodes.members) {
+            member.disk = member.disk.crash(write -> false);
+            scenario.nodes.crash(member, false);
+        }
+        startAllAfter(scenario, seconds);
+    }
+
+    /** A power cut loses unsynced writes. The first clock checkpoint, and any that corrects it, must survive one. */
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3})
+    void delayElapsesDuringFirstPowerCut(int voters) {
+        NodeScenario scenario = new NodeScenario(voters);
+        send(scenario, 30, 0, null);
+        scenario.advance(5);
+
+        powerCut(scenario, 60);
+
+        assertThat(taken(scenario)).isEqualTo(1);
+    }
+
+    /** Models machines without a clock battery, whose clock is set shortly after each boot. */
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3})
+    void clockStepBeforePowerCutExpiresNothingEarly(int voters) {
+        NodeScenario scenario = new NodeScenario(voters);
+        scenario.advance(2);
+        scenario.nodes.members.forEach(
+                member -> member.core.wallClock.close()); // leaves an older clock checkpoint on disk
+        scenario.nodes.members.forEach(member -> member.wallClockOffset = 3_600_000);
+        scenario.advance(2);
+        send(scenario, 0, 600, null);
+        scenario.advance(5);
+
+        powerCut(scenario, 10);
+
+        assertThat(taken(scenario)).as("the TTL is ten minutes").isEqualTo(1);
+    }
+
+    /**
+     * The last entry of an idle cluster is old, so a member that has just received it does not know the current time yet.
+     *
+     * @param steps how long the member runs after catching up; a heartbeat arrives every 20 steps
+     */
+    @ParameterizedTest
+    @ValueSource(ints = {3, 30})
+    void delayElapsesIfClusterStopsRightAfterCatchUp(int steps) {
+        NodeScenario scenario = new NodeScenario(3);
+        send(scenario, 150, 0, null);
+        scenario.advance(1);
+        SimulatedMember late = scenario.leader();
+        scenario.nodes.crash(late, false);
+        scenario.advance(100);
+        SimulatedMember leader = scenario.leader();
+        scenario.nodes.start(late);
+        scenario.within(30, () -> late.core.state().appliedIndex() == leader.core.log.lastIndex());
+        scenario.step(steps);
+        scenario.nodes.members.forEach(member -> scenario.nodes.crash(member, false));
+        scenario.advance(100);
+        scenario.nodes.start(late);
+        scenario.nodes.start(leader);
+        scenario.awaitLeader();
+
+        assertThat(taken(scenario))
+                .as("a delay of 150 s, after 200 s")
+                .isEqualTo(1);
+    }
+
+    /** A pause may start after the Raft thread has sampled the clocks and before the tick that uses the sample. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void delayElapsesDuringPause(boolean duringTick) {
+        NodeScenario scenario = new NodeScenario(1);
+        SimulatedMember node = scenario.leader();
+        send(scenario, 30, 0, null);
+        scenario.advance(1);
+        node.core.sampleClocks();
+        node.paused = true;
+        scenario.advance(60);
+        node.paused = false;
+        if (duringTick) {
+            node.core.tick();
+        }
+        scenario.advance(2);
+
+        assertThat(taken(scenario))
+                .as("a delay of 30 s, after 63 s")
+                .isEqualTo(1);
+    }
+
+    private static void stallAndResume(NodeScenario scenario, int millis) {
+        scenario.nodes.advance(millis);
+        scenario.step(5);
+    }
+
+    /**
+     * A single node stalls for 600 ms on each of many consecutive fsyncs. It must still detect a step of its wall clock.
+     */
+    @Test
+    void nextLongStallExpiresNothingEarly() {
+NodeScenario scenario = new NodeScenario(1);
+        send(scenario, 0, 600, null);
+        stallAndResume(scenario, 600);
+        scenario.leader().wallClockOffset = 3_600_000;
+        for (int i = 0; i < 100; i++) {
+            stallAndResume(scenario, 600);
+        }
+        stallAndResume(scenario, 5_000);
+        scenario.advance(2);
+
+        assertThat(taken(scenario))
+                .as("a TTL of ten minutes, after 75 s")
+                .isEqualTo(1);
+    }
+
+    /**
+     * An application may start a node, send a delayed message and exit between two ticks. Without a clock checkpoint, the
+     * downtime would not count toward the delay.
+     */
+    @Test
+    void clockCheckpointIsWrittenOnClose() {
+        var node = new IsolatedCore();
+        ReplicaCore core = node.start(new Begin.Standalone());
+        for (int i = 0; i < 100 && !core.ready(); i++) {
+            node.advance(core, 20);
+            node.runDiskTasks();
+            node.endOfBatch(core);
+        }
+
+        assertThat(core.ready()).isTrue();
+        core.wallClock.close();
+        assertThat(core.wallClock.latest()).isNotNull().matches(ClockCheckpoint::shared);
     }
 }

@@ -483,12 +483,12 @@ class OutboxTest {
 
     @Test
     void anApplicationStartsOnAnUnsupportedDatabase() {
-        DatabaseMetaData oracle = stub(DatabaseMetaData.class, (proxy, method, arguments) -> "Oracle");
+        DatabaseMetaData oracle = Proxies.of(DatabaseMetaData.class, (proxy, method, arguments) -> "Oracle");
         DataSource database = new DelegatingDataSource(dataSource) {
             @Override
             public Connection getConnection() throws SQLException {
                 Connection real = super.getConnection();
-                return stub(
+                return Proxies.of(
                         Connection.class,
                         (proxy, method, arguments) ->
                                 method.getName().equals("getMetaData") ? oracle : method.invoke(real, arguments));
@@ -877,8 +877,8 @@ class OutboxTest {
         for (String queue : List.of("silent", "other")) {
             table.insert(queue, new EncodedPayload(new byte[] {'x'}, "text/plain"), NONE.key(queue));
         }
-        RaftQueue<?> silent = stub(RaftQueue.class, (proxy, method, arguments) -> response);
-        QueueProvider provider = stub(
+        RaftQueue<?> silent = Proxies.of(RaftQueue.class, (proxy, method, arguments) -> response);
+        QueueProvider provider = Proxies.of(
                 QueueProvider.class,
                 (proxy, method, arguments) -> arguments[0].equals("silent") ? silent : method.invoke(node, arguments));
         var relay = new OutboxRelay(
@@ -896,10 +896,6 @@ class OutboxTest {
         await().until(() -> rows("queue = 'other'") == 0);
         assertThat(rows("queue = 'silent' AND error IS NULL")).isEqualTo(1);
         assertThat(other.size()).isEqualTo(1);
-    }
-
-    private static <T> T stub(Class<T> type, InvocationHandler handler) {
-        return Proxies.of(type, handler);
     }
 
     @Test
