@@ -1,7 +1,5 @@
 package io.raftqueue;
 
-import java.util.regex.Pattern;
-import java.util.function.Predicate;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
@@ -34,6 +32,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jgroups.JChannel;
 import org.junit.jupiter.api.Tag;
@@ -301,10 +301,11 @@ class ArchitectureTest {
     /** Any other thread would inherit the thread-local values of the request that causes its creation. */
     @Test
     void threadsHaveOneOwner() {
-        Predicate<JavaAccess<?>> createsThread = targets("java\\.(lang\\.Thread|util\\.Timer|util\\.concurrent\\.ForkJoinWorkerThread)\\.<init>.*"
-                + "|java\\..*\\.(defaultThreadFactory|defaultForkJoinWorkerThreadFactory|commonPool|parallelStream).*"
-                + "|java\\..*(Executors\\.new|(PoolExecutor|ForkJoinPool)\\.<init>)(?!.*ThreadFactory).*"
-                + "|java\\..*\\.Complet\\w+\\.\\w+Async\\((?!.*Executor).*");
+        Predicate<JavaAccess<?>> createsThread =
+                targets("java\\.(lang\\.Thread|util\\.Timer|util\\.concurrent\\.ForkJoinWorkerThread)\\.<init>.*"
+                        + "|java\\..*\\.(defaultThreadFactory|defaultForkJoinWorkerThreadFactory|commonPool|parallelStream).*"
+                        + "|java\\..*(Executors\\.new|(PoolExecutor|ForkJoinPool)\\.<init>)(?!.*ThreadFactory).*"
+                        + "|java\\..*\\.Complet\\w+\\.\\w+Async\\((?!.*Executor).*");
         assertThat(CLASSES.stream()
                         .filter(THREADS.negate())
                         .flatMap(type -> type.getAccessesFromSelf().stream())

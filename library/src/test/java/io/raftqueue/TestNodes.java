@@ -1,9 +1,9 @@
 package io.raftqueue;
 
-import java.time.Duration;
-import java.util.List;
 import io.raftqueue.internal.node.TestTransport;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
 
 /** Nodes for tests, and their options. */
 public final class TestNodes {
@@ -15,7 +15,9 @@ public final class TestNodes {
     }
 
     /** Returns the builder's default limits, without a disk watermark, listeners or TLS. */
-    public static NodeOptions options(String id, Path directory, NodeOptions.Begin begin, String address, Duration timeout, boolean fsync) {
-        return new NodeOptions(id, directory, begin, address, null, "", timeout, 1 << 20, 16 << 20, 0, fsync, false, List.of());
+    public static NodeOptions options(
+            String id, Path directory, NodeOptions.Begin begin, String address, Duration timeout, boolean fsync) {
+        return new NodeOptions(
+                id, directory, begin, address, null, "", timeout, 1 << 20, 16 << 20, 0, fsync, false, List.of());
     }
 }

@@ -1,12 +1,7 @@
 package io.raftqueue.codec;
 
-import io.raftqueue.internal.engine.replica.LoggedLines;
-import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
 import com.fasterxml.jackson.annotation.JacksonInject;
 import com.fasterxml.jackson.annotation.JsonIdentityInfo;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
@@ -15,6 +10,7 @@ import com.fasterxml.jackson.annotation.ObjectIdGenerators;
 import com.fasterxml.jackson.databind.InjectableValues;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
+import io.raftqueue.internal.engine.replica.LoggedLines;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.AbstractList;
@@ -25,10 +21,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
-import org.slf4j.LoggerFactory;
 
 /** The round-trip check and the read corrections do not disturb entities and annotated beans. */
 @SuppressWarnings("UnusedVariable") // payloads as applications write them
@@ -39,7 +33,9 @@ class ApplicationPayloadsTest {
     private final LoggedLines log = new LoggedLines(JsonCodec.class);
 
     private List<String> warnings() {
-        return log.messages().stream().filter(line -> line.contains(getClass().getName())).toList();
+        return log.messages().stream()
+                .filter(line -> line.contains(getClass().getName()))
+                .toList();
     }
 
     private <T> T roundTrip(Class<T> type, T value) throws IOException {

@@ -1,6 +1,5 @@
 package io.raftqueue.codec;
 
-import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -20,7 +19,7 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
@@ -30,6 +29,7 @@ class JsonResultsTest {
 
     @AutoClose
     private static RaftNode node;
+
     private static RaftQueue<String> jobs;
 
     record Invoice(String orderId, int totalCents) {}

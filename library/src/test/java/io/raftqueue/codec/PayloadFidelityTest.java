@@ -1,15 +1,10 @@
 package io.raftqueue.codec;
 
-import io.raftqueue.internal.engine.replica.LoggedLines;
-import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
@@ -19,6 +14,7 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.PayloadSamples.Fate;
 import io.raftqueue.codec.PayloadSamples.Sample;
+import io.raftqueue.internal.engine.replica.LoggedLines;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,17 +26,15 @@ import java.util.TimeZone;
 import java.util.UUID;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.slf4j.LoggerFactory;
 
 /** Every sample arrives equal, or its sender is told what will differ. */
 @Isolated("changes the default time zone")
@@ -122,8 +116,7 @@ class PayloadFidelityTest {
                 return;
             }
             Supplier<?> receive = send(queue, route, sample.value());
-            List<String> warnings =
-                    log.messages();
+            List<String> warnings = log.messages();
             assertFate(sample, receive);
             if (sample.fate() == Fate.EQUAL) {
                 assertThat(warnings).as(sample.name()).isEmpty();

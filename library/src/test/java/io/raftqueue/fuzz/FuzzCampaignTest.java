@@ -1,9 +1,9 @@
 package io.raftqueue.fuzz;
 
-import io.raftqueue.simulation.TestFiles;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.simulation.ChildJvm;
+import io.raftqueue.simulation.TestFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

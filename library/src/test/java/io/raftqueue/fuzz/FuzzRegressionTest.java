@@ -1,10 +1,10 @@
 package io.raftqueue.fuzz;
 
-import io.raftqueue.simulation.TestFiles;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.fail;
 
 import io.raftqueue.internal.model.command.Mutations;
+import io.raftqueue.simulation.TestFiles;
 import java.io.IOException;
 import java.net.URISyntaxException;
 import java.net.URL;

@@ -1,6 +1,5 @@
 package io.raftqueue.http;
 
-import io.raftqueue.simulation.Proxies;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
@@ -14,8 +13,8 @@ import io.raftqueue.internal.http.server.Limits;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.node.InMemoryReplica;
 import io.raftqueue.internal.node.SingleNodeFixture;
+import io.raftqueue.simulation.Proxies;
 import java.io.IOException;
-import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.time.Instant;
@@ -68,11 +67,11 @@ class AbandonedRequestsTest {
         Class<?> type = node.getClass();
         return (RaftNode) Proxy.newProxyInstance(
                 type.getClassLoader(), type.getInterfaces(), (proxy, method, arguments) -> {
-                                            Object result = Proxies.forward(node, method, arguments);
-                        if (result instanceof RaftQueue<?> handle) {
-                            handles.add(handle);
-                        }
-                        return result;
+                    Object result = Proxies.forward(node, method, arguments);
+                    if (result instanceof RaftQueue<?> handle) {
+                        handles.add(handle);
+                    }
+                    return result;
                 });
     }
 

@@ -1,9 +1,6 @@
 package io.raftqueue.http;
 
-import io.raftqueue.simulation.Resources;
-import org.junit.jupiter.api.AutoClose;
 import static io.raftqueue.http.RawHttp.assertStatus;
-import io.raftqueue.simulation.Proxies;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -20,9 +17,10 @@ import io.raftqueue.internal.base.access.CurrentAccess;
 import io.raftqueue.internal.engine.replica.LoggedLines;
 import io.raftqueue.internal.http.auth.AccessControl;
 import io.raftqueue.internal.http.server.Routes;
+import io.raftqueue.simulation.Proxies;
+import io.raftqueue.simulation.Resources;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.lang.reflect.Proxy;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,7 +33,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -134,7 +132,8 @@ class AccessTest {
     }
 
     private void serve() {
-        http = resources.add(HttpAdapter.builder(node).address("localhost:0").access(file).start());
+        http = resources.add(
+                HttpAdapter.builder(node).address("localhost:0").access(file).start());
     }
 
     private RawHttp.RawResponse request(String token, String line, String body, String... headers) throws IOException {
@@ -331,12 +330,13 @@ class AccessTest {
         String ops = token("ops", "admin");
         var snapshot = new CountDownLatch(1);
         var slow = Proxies.of(RaftNode.class, (proxy, method, arguments) -> {
-                    if (method.getName().equals("backup")) {
-                        snapshot.await();
-                    }
-                    return method.invoke(node, arguments);
-                });
-        http = resources.add(HttpAdapter.builder(slow).address("localhost:0").access(file).start());
+            if (method.getName().equals("backup")) {
+                snapshot.await();
+            }
+            return method.invoke(node, arguments);
+        });
+        http = resources.add(
+                HttpAdapter.builder(slow).address("localhost:0").access(file).start());
         var backup = CompletableFuture.supplyAsync(() -> {
             try {
                 return request(ops, "GET /backup", null);

@@ -1,7 +1,5 @@
 package io.raftqueue.http;
 
-import io.raftqueue.simulation.Resources;
-import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -13,12 +11,13 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.base.access.AccessFile;
+import io.raftqueue.simulation.Resources;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -48,7 +47,8 @@ class ClientAccessTest {
     void eachRoleAllowsOnlyItsOperations() throws Exception {
         String sends = AccessFile.addToken(file, "shop", List.of("send", "orders"));
         String receives = AccessFile.addToken(file, "worker", List.of("receive", "orders"));
-        http = resources.add(HttpAdapter.builder(node).address("localhost:0").access(file).start());
+        http = resources.add(
+                HttpAdapter.builder(node).address("localhost:0").access(file).start());
         try (RaftQueueClient shop = client(sends);
                 RaftQueueClient worker = client(receives);
                 RaftQueueClient unauthenticated = client("rq_of_another_cluster")) {

@@ -1,7 +1,6 @@
 package io.raftqueue.http;
 
 import static io.raftqueue.http.RawHttp.assertStatus;
-import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -14,7 +13,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -28,6 +27,7 @@ class DeliveryRoutesTest {
 
     @AutoClose
     private final SingleNodeFixture lone = new SingleNodeFixture();
+
     private final HttpAdapter http = lone.serve();
 
     @BeforeEach
@@ -172,7 +172,8 @@ class DeliveryRoutesTest {
                                         + "{\"payload\":{\"a\":1},\"key\":\"B-1\",\"group\":\"c42\"}]}")
                         .text())
                 .isEqualTo("{\"ids\":[\"4\",\"5\",\"4\"]}\n");
-        assertStatus(400, request("POST /queues/orders/messages:batch", "{\"messages\":[{\"payload\":1,\"colour\":2}]}"));
+        assertStatus(
+                400, request("POST /queues/orders/messages:batch", "{\"messages\":[{\"payload\":1,\"colour\":2}]}"));
         assertThat(lone.queue().size()).isEqualTo(5);
     }
 

@@ -159,7 +159,9 @@ class HttpLimitsTest {
             second.socket.setSoTimeout(100);
             await().until(() -> isRejected(first) || isRejected(second));
         }
-        assertStatus(201, RawHttp.once(http.address(), "POST /send HTTP/1.1", List.of(), "{}".getBytes(StandardCharsets.UTF_8)));
+        assertStatus(
+                201,
+                RawHttp.once(http.address(), "POST /send HTTP/1.1", List.of(), "{}".getBytes(StandardCharsets.UTF_8)));
     }
 
     private static boolean isRejected(RawHttp client) throws IOException {

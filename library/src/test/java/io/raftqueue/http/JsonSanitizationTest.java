@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.raftqueue.RaftNode;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -99,7 +98,8 @@ class JsonSanitizationTest extends ServedNodeFixture {
                 List.of("Content-Type: application/json"),
                 new byte[] {'{'});
 
-        assertThat(request("POST /queues/q/receive?payload=embedded", List.of(), "").text())
+        assertThat(request("POST /queues/q/receive?payload=embedded", List.of(), "")
+                        .text())
                 .contains("\"payloadBase64\":\"ew==\"");
     }
 
@@ -110,7 +110,8 @@ class JsonSanitizationTest extends ServedNodeFixture {
         for (String route : List.of("POST /queues/default/receive", "POST /queues/default/lease", "GET /recieve")) {
             request(route + "?payload=", List.of(), "");
         }
-        assertThat(request("GET /recieve?payload=auto", List.of(), null).head()).anyMatch(line -> line.startsWith("Message-Id"));
+        assertThat(request("GET /recieve?payload=auto", List.of(), null).head())
+                .anyMatch(line -> line.startsWith("Message-Id"));
     }
 
     /** Programs that read payload keep working, and payloadBase64 has the exact bytes. */
@@ -123,7 +124,8 @@ class JsonSanitizationTest extends ServedNodeFixture {
             assertThat(received.text()).contains("\"payload\":" + example.getValue() + ",\"payloadBase64\"");
             assertThat(messages(received).path(0).path("payloadBase64").binaryValue())
                     .isEqualTo(example.getKey().getBytes(StandardCharsets.UTF_8));
-            assertThat(request("GET /recieve", List.of(), null).text()).isEqualTo("{\"Data\":" + example.getValue() + "}\n");
+            assertThat(request("GET /recieve", List.of(), null).text())
+                    .isEqualTo("{\"Data\":" + example.getValue() + "}\n");
         }
     }
 

@@ -10,7 +10,6 @@ import io.raftqueue.internal.node.ClusterFixture;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -42,9 +41,8 @@ class LostDisksTest {
             await().until(() -> survivor.status().leaderId() == null);
             RaftNode empty = cluster.start(1);
             cluster.start(2);
-            await()
-                    .until(() -> survivor.status().notReady().toString().matches("(.*has no data){2}.*")
-                            && empty.status().notReady().toString().contains("has no leader"));
+            await().until(() -> survivor.status().notReady().toString().matches("(.*has no data){2}.*")
+                    && empty.status().notReady().toString().contains("has no leader"));
 
             JsonNode seenBySurvivor = firstProblem(survivor);
             assertThat(seenBySurvivor.path("cure").asText())

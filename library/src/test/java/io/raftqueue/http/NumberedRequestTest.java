@@ -1,7 +1,6 @@
 package io.raftqueue.http;
 
 import static io.raftqueue.http.RawHttp.assertStatus;
-import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.Delivery;
@@ -12,7 +11,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -24,6 +23,7 @@ class NumberedRequestTest {
 
     @AutoClose
     private final SingleNodeFixture lone = new SingleNodeFixture();
+
     private final HttpAdapter http = lone.serve();
 
     private RawHttp.RawResponse request(String line, String session, String number, String body) throws IOException {

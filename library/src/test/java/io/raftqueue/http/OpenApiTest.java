@@ -1,6 +1,5 @@
 package io.raftqueue.http;
 
-import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -22,7 +21,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -32,6 +31,7 @@ class OpenApiTest {
 
     @AutoClose
     private final SingleNodeFixture lone = new SingleNodeFixture();
+
     private final HttpAdapter http = lone.serve();
     private JsonNode description;
 

@@ -7,16 +7,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.QueueSettings;
-import io.raftqueue.RaftNode;
-import io.raftqueue.TestNodes;
 import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Executors;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -51,7 +47,7 @@ class QueueRoutesTest extends ServedNodeFixture {
         var response = request("POST /queues/any/messages", headers, body);
         assertStatus(201, response);
         String id = "\"id\":\"" + firstId("any") + "\"";
-assertThat(response.text()).isEqualTo("{" + id + "}\n");
+        assertThat(response.text()).isEqualTo("{" + id + "}\n");
         assertCanBeSentAgainAsShown();
         for (String line : List.of("GET /queues/any/messages", "POST /queues/any/receive")) {
             var received = request(line, List.of(), line.startsWith("POST") ? "" : null);
@@ -143,7 +139,7 @@ assertThat(response.text()).isEqualTo("{" + id + "}\n");
                 request("POST /queues/orders/messages:batch", List.of(), "[1, {\"a\":[\"],[\"]}, \"x,\\\"y\", [] ]");
         assertStatus(201, batch);
         long id = firstId("orders");
-assertThat(batch.text()).isEqualTo("{\"ids\":[\"%d\",\"%d\",\"%d\",\"%d\"]}\n", id, id + 1, id + 2, id + 3);
+        assertThat(batch.text()).isEqualTo("{\"ids\":[\"%d\",\"%d\",\"%d\",\"%d\"]}\n", id, id + 1, id + 2, id + 3);
 
         var received = request("POST /queues/orders/receive?max=10", List.of(), "");
         assertThat(received.text().split("\"payload\":"))

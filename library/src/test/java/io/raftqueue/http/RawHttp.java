@@ -1,6 +1,7 @@
 package io.raftqueue.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;

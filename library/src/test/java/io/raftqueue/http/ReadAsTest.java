@@ -3,7 +3,6 @@ package io.raftqueue.http;
 import static io.raftqueue.http.RawHttp.assertStatus;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.SendOptions;
 import io.raftqueue.codec.EncodedMessage;
@@ -146,7 +145,9 @@ class ReadAsTest extends ServedNodeFixture {
     void keyedSendWithOtherHeadersIsStillRejected() throws IOException {
         request("POST /queues/q/messages", List.of("Idempotency-Key: k", "Message-Header: a=1, b=2"), "x");
 
-        assertStatus(422, request("POST /queues/q/messages", List.of("Idempotency-Key: k", "Message-Header: a=1, b=3"), "x"));
+        assertStatus(
+                422,
+                request("POST /queues/q/messages", List.of("Idempotency-Key: k", "Message-Header: a=1, b=3"), "x"));
     }
 
     @Test

@@ -8,22 +8,16 @@ import io.raftqueue.Message;
 import io.raftqueue.MessageStatus;
 import io.raftqueue.OverloadedException;
 import io.raftqueue.QueueProvider;
-import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
-import io.raftqueue.RaftQueueClient;
 import io.raftqueue.RedriveOptions;
 import io.raftqueue.RedriveStatus;
 import io.raftqueue.SendOptions;
-import io.raftqueue.TestNodes;
 import io.raftqueue.codec.PayloadCodec;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -40,7 +34,7 @@ class RedriveTest extends ServedNodeFixture {
 
     RedriveTest(boolean remote) {
         QueueProvider provider = remote ? client : node;
-        
+
         orders = provider.queue(name, PayloadCodec.string());
         parked = provider.queue(name + "-dead", PayloadCodec.string());
         other = provider.queue(name + "-other", PayloadCodec.string());

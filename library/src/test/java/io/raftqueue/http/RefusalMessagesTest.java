@@ -5,16 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.raftqueue.MessageTooLargeException;
 import io.raftqueue.QueueFullException;
 import io.raftqueue.QueueProvider;
-import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
-import io.raftqueue.RaftQueueClient;
-import io.raftqueue.TestNodes;
 import io.raftqueue.codec.PayloadCodec;
 import java.time.Duration;
 import java.util.List;
-import java.util.UUID;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** A client describes the queue that refused a send as it is now, also if that is not the first queue of the call. */

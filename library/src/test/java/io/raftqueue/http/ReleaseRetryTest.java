@@ -1,8 +1,5 @@
 package io.raftqueue.http;
 
-import io.raftqueue.simulation.Resources;
-import org.junit.jupiter.api.AutoClose;
-import io.raftqueue.simulation.Proxies;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -12,16 +9,16 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.Settlement;
 import io.raftqueue.StorageFullException;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.simulation.Proxies;
+import io.raftqueue.simulation.Resources;
 import java.io.IOException;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Proxy;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -42,14 +39,14 @@ class ReleaseRetryTest {
 
     private <V> V failing(Class<V> type, V real) {
         return Proxies.of(type, (proxy, method, arguments) -> {
-                    if (method.getName().equals("settleAsync")
-                            && Arrays.asList(arguments).contains(Settlement.release())
-                            && !failures.isEmpty()) {
-                        return CompletableFuture.failedFuture(failures.remove());
-                    }
-                                            Object result = Proxies.forward(real, method, arguments);
-                        return result instanceof RaftQueue<?> queue ? failing(RaftQueue.class, queue) : result;
-                });
+            if (method.getName().equals("settleAsync")
+                    && Arrays.asList(arguments).contains(Settlement.release())
+                    && !failures.isEmpty()) {
+                return CompletableFuture.failedFuture(failures.remove());
+            }
+            Object result = Proxies.forward(real, method, arguments);
+            return result instanceof RaftQueue<?> queue ? failing(RaftQueue.class, queue) : result;
+        });
     }
 
     @Test

@@ -1,6 +1,5 @@
 package io.raftqueue.http;
 
-import org.junit.jupiter.api.AutoClose;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -20,7 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -34,6 +33,7 @@ class RequestTraceTest {
 
     @AutoClose
     private final SingleNodeFixture fixture = SingleNodeFixture.forLargeMessages();
+
     private final RaftQueue<String> queue = fixture.node.queue("default", PayloadCodec.string());
     private final HttpAdapter http = fixture.serve();
 

@@ -1,6 +1,5 @@
 package io.raftqueue.http;
 
-import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -13,8 +12,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -25,6 +23,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class SearchRoutesTest {
     @AutoClose
     private final SingleNodeFixture lone = new SingleNodeFixture();
+
     private final RaftQueue<String> orders = lone.queue();
     private final HttpAdapter http = lone.serve();
 

@@ -1,24 +1,21 @@
 package io.raftqueue.http;
 
-import io.raftqueue.simulation.Resources;
-import org.junit.jupiter.api.AutoClose;
-import io.raftqueue.simulation.Proxies;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.simulation.Proxies;
+import io.raftqueue.simulation.Resources;
 import java.io.IOException;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -30,7 +27,8 @@ class UndeliveredResponsesTest {
 
     private final RaftNode node = resources.add(RaftNode.temporary());
     private final RaftQueue<String> queue = node.queue("q", PayloadCodec.string());
-    private final HttpAdapter http = resources.add(serve(intercepted(RaftNode.class, node)).start());
+    private final HttpAdapter http =
+            resources.add(serve(intercepted(RaftNode.class, node)).start());
 
     /** Applied to each take of the server, on its I/O thread. */
     private volatile UnaryOperator<CompletableFuture<?>> onTake = take -> take;
@@ -42,12 +40,12 @@ class UndeliveredResponsesTest {
 
     private <V> V intercepted(Class<V> type, V real) {
         return Proxies.of(type, (proxy, method, arguments) -> {
-                                            Object result = Proxies.forward(real, method, arguments);
-                        if (method.getName().equals("pollAsync")) {
-                            return onTake.apply((CompletableFuture<?>) result);
-                        }
-                        return result instanceof RaftQueue<?> handle ? intercepted(RaftQueue.class, handle) : result;
-                });
+            Object result = Proxies.forward(real, method, arguments);
+            if (method.getName().equals("pollAsync")) {
+                return onTake.apply((CompletableFuture<?>) result);
+            }
+            return result instanceof RaftQueue<?> handle ? intercepted(RaftQueue.class, handle) : result;
+        });
     }
 
     private RawHttp receive(String parameters) throws IOException {

@@ -1,29 +1,21 @@
 package io.raftqueue.http;
 
 import static io.raftqueue.http.RawHttp.assertStatus;
-import io.raftqueue.simulation.Proxies;
-import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.MessageOutcome;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
-import io.raftqueue.TestNodes;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.model.spi.InternalNode;
+import io.raftqueue.simulation.Proxies;
 import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
-import java.lang.reflect.Proxy;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -45,15 +37,15 @@ class WrappedNodeTest extends ServedNodeFixture {
 
     private <T> T wrap(Class<T> type, Object target, Wrapper kind) {
         return Proxies.of(type, (proxy, method, arguments) -> {
-                    calls.add(method.getName());
-                    if (kind == Wrapper.HIDES_UNWRAP && method.getName().equals("unwrap")) {
-                        return InvocationHandler.invokeDefault(proxy, method, arguments);
-                    }
-                                            Object result = Proxies.forward(target, method, arguments);
-                        return kind == Wrapper.DECORATES_HANDLES && result instanceof RaftQueue
-                                ? wrap(RaftQueue.class, result, kind)
-                                : result;
-                });
+            calls.add(method.getName());
+            if (kind == Wrapper.HIDES_UNWRAP && method.getName().equals("unwrap")) {
+                return InvocationHandler.invokeDefault(proxy, method, arguments);
+            }
+            Object result = Proxies.forward(target, method, arguments);
+            return kind == Wrapper.DECORATES_HANDLES && result instanceof RaftQueue
+                    ? wrap(RaftQueue.class, result, kind)
+                    : result;
+        });
     }
 
     private void serve(Wrapper kind) {

@@ -174,8 +174,7 @@ class ActiveProblemsTest {
             cluster.stop(1);
             Path file = damage(cluster.directory(1));
             RaftNode node = cluster.start(1);
-            await()
-                    .until(() -> !Files.exists(file) && node.status().figures().get(RepairFigures.DAMAGED_FILES) == 0);
+            await().until(() -> !Files.exists(file) && node.status().figures().get(RepairFigures.DAMAGED_FILES) == 0);
 
             new Console(node).awaitEnd("damaged-files", "damaged");
         }

@@ -52,8 +52,7 @@ class ClusterBeansTest {
             for (int node = 1; node <= 3; node++) {
                 ObjectName queue = orders(node);
                 await().until(() -> server.isRegistered(queue));
-                await()
-                        .until(() -> server.getAttribute(queue, "Depth").equals(1L));
+                await().until(() -> server.getAttribute(queue, "Depth").equals(1L));
             }
             // Each node publishes its status periodically, and a pause may cause another election.
             await().untilAsserted(() -> {
@@ -70,9 +69,8 @@ class ClusterBeansTest {
             assertThat((double) server.getAttribute(name(1), "CommitP99Millis")).isPositive();
             assertThat((long) server.getAttribute(name(leader), "DiskFreeBytes"))
                     .isPositive();
-            await()
-                    .until(() ->
-                            server.getAttribute(name(leader), "LogBytes").equals(logFiles(cluster.directory(leader))));
+            await().until(() ->
+                    server.getAttribute(name(leader), "LogBytes").equals(logFiles(cluster.directory(leader))));
             assertThat(server.invoke(name(leader), "snapshot", null, null).toString())
                     .matches("a snapshot up to entry [1-9]\\d* is on disk");
         }
@@ -112,8 +110,7 @@ class ClusterBeansTest {
                 }
             }
             assertThat(slowest).hasSizeGreaterThan(30).allMatch(read -> read.getValue() < 50);
-            await()
-                    .until(() -> server.getAttribute(name(leader), "Ready").equals(false));
+            await().until(() -> server.getAttribute(name(leader), "Ready").equals(false));
         }
     }
 
@@ -146,14 +143,10 @@ class ClusterBeansTest {
                     .rootCause()
                     .hasMessageContaining("only the leader can transfer leadership, and the leader is node02");
             assertThat(invoke("remove", "node02")).isEqualTo("node02 is no member any more");
-            await()
-                    .until(() -> server.getAttribute(name(1), "Summary").equals("node01 Leader*"));
-            await()
-                    .untilAsserted(() -> assertThat(events.stream()
-                                    .map(Notification::getMessage)
-                                    .collect(Collectors.joining("; ")))
-                            .contains("members are node01=" + cluster.raftAddress(1) + ", node02="
-                                    + cluster.raftAddress(2)));
+            await().until(() -> server.getAttribute(name(1), "Summary").equals("node01 Leader*"));
+            await().untilAsserted(() -> assertThat(
+                            events.stream().map(Notification::getMessage).collect(Collectors.joining("; ")))
+                    .contains("members are node01=" + cluster.raftAddress(1) + ", node02=" + cluster.raftAddress(2)));
         }
     }
 

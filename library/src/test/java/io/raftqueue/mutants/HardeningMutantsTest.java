@@ -1,7 +1,5 @@
 package io.raftqueue.mutants;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.raftqueue.mutants.MutatedLibrary.Change;
 import java.io.IOException;
 import java.util.List;
@@ -10,7 +8,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.platform.launcher.listeners.TestExecutionSummary.Failure;
 
 /**
  * Removes each hardening from the subclasses of jgroups-raft, and expects a deterministic test to fail. The mutants of

@@ -1,6 +1,5 @@
 package io.raftqueue.mutants;
 
-import java.util.stream.Stream;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.simulation.FreePorts;
@@ -21,6 +20,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import javax.tools.FileObject;
 import javax.tools.ForwardingJavaFileManager;
 import javax.tools.JavaCompiler;
@@ -70,7 +70,8 @@ public final class MutatedLibrary extends URLClassLoader {
     }
 
     /** Asserts that the test fails with these changes in one of so many runs, and prints how. */
-    static void assertDetected(Enum<?> mutant, List<Change> changes, String test, int runs) throws IOException, ClassNotFoundException {
+    static void assertDetected(Enum<?> mutant, List<Change> changes, String test, int runs)
+            throws IOException, ClassNotFoundException {
         try (MutatedLibrary library = with(changes)) {
             List<Failure> failures = List.of();
             for (int run = 0; run < runs && failures.isEmpty(); run++) {
@@ -78,7 +79,8 @@ public final class MutatedLibrary extends URLClassLoader {
             }
             assertThat(failures).as("failures of %s", test).isNotEmpty();
             Failure first = failures.get(0);
-            System.out.println(mutant + ", in " + first.getTestIdentifier().getDisplayName() + ": " + first.getException());
+            System.out.println(
+                    mutant + ", in " + first.getTestIdentifier().getDisplayName() + ": " + first.getException());
         }
     }
 

@@ -1,7 +1,5 @@
 package io.raftqueue.mutants;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.raftqueue.mutants.MutatedLibrary.Change;
 import java.io.IOException;
 import java.util.HashMap;
@@ -14,10 +12,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.platform.launcher.listeners.TestExecutionSummary.Failure;
 
 /**
- * Plants defects in workers, runs, tenants, topics, outcomes, redrives and the cleaner, and expects a test of {@code mvn verify} to fail with
+ * Plants defects in workers, runs, tenants, topics, outcomes, redrives and the cleaner, and expects a simulation to fail with
  * its default seeds. It shows that the simulations reach these rules, and that their invariants can fail.
  */
 @Tag("campaign")

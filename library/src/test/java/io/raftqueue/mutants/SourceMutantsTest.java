@@ -1,7 +1,5 @@
 package io.raftqueue.mutants;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import io.raftqueue.mutants.MutatedLibrary.Change;
@@ -17,7 +15,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.platform.launcher.listeners.TestExecutionSummary.Failure;
 import org.slf4j.LoggerFactory;
 
 /**

@@ -1,11 +1,11 @@
 package io.raftqueue.pages;
 
-import io.raftqueue.simulation.TestFiles;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
 import io.raftqueue.pages.SnippetProgram.Fixture;
 import io.raftqueue.simulation.TestAuthority;
+import io.raftqueue.simulation.TestFiles;
 import java.io.IOException;
 import java.net.URL;
 import java.net.URLClassLoader;
@@ -85,9 +85,11 @@ class JavaSnippetsTest {
     private static List<Page.Block> javadoc() throws IOException {
         List<Page.Block> examples = new ArrayList<>();
         for (String packageDirectory : List.of("", "http", "codec", "testing")) {
-            for (Path source : TestFiles.list(Path.of("src/main/java/io/raftqueue")
-                    .resolve(packageDirectory)
-                    .toAbsolutePath(), ".java")) {
+            for (Path source : TestFiles.list(
+                    Path.of("src/main/java/io/raftqueue")
+                            .resolve(packageDirectory)
+                            .toAbsolutePath(),
+                    ".java")) {
                 examples.addAll(Page.examplesOf(source));
             }
         }

@@ -273,8 +273,7 @@ class ReleasedDirectoriesTest {
         try (RaftNode node = open(release + "-redrive")) {
             DeadLetters<Integer> dead = node.queue("orders", Integer.class).deadLetters();
 
-            await()
-                    .until(() -> dead.redrives().get(0).state() == RedriveStatus.State.COMPLETED);
+            await().until(() -> dead.redrives().get(0).state() == RedriveStatus.State.COMPLETED);
 
             assertThat(dead.redrives())
                     .singleElement()
@@ -303,10 +302,9 @@ class ReleasedDirectoriesTest {
         try (RaftNode standby = startMember(4, ports);
                 RaftNode damaged = startMember(2, ports);
                 RaftNode intact = startMember(1, ports)) {
-            await()
-                    .untilAsserted(() -> assertThat(standby.status().members())
-                            .map(member -> member.id() + (member.voter() ? " votes" : ""))
-                            .containsExactlyInAnyOrder("node01 votes", "node02 votes", "node03 votes", "node04"));
+            await().untilAsserted(() -> assertThat(standby.status().members())
+                    .map(member -> member.id() + (member.voter() ? " votes" : ""))
+                    .containsExactlyInAnyOrder("node01 votes", "node02 votes", "node03 votes", "node04"));
             assertHasAllMails(damaged, "node02");
 
             // A rejoining node replaces its former self only at the same address, but the test must use free ports.

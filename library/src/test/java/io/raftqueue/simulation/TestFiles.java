@@ -16,18 +16,25 @@ public final class TestFiles {
 
     public static List<Path> list(Path directory, String suffix) throws IOException {
         try (Stream<Path> files = Files.list(directory)) {
-            return files.filter(file -> file.toString().endsWith(suffix)).sorted().toList();
+            return files.filter(file -> file.toString().endsWith(suffix))
+                    .sorted()
+                    .toList();
         }
     }
 
     public static List<String> names(Path directory) throws IOException {
-        return list(directory).stream().map(file -> file.getFileName().toString()).toList();
+        return list(directory).stream()
+                .map(file -> file.getFileName().toString())
+                .toList();
     }
 
     /** Returns the regular files at any depth whose names have this suffix. */
     public static List<Path> below(Path root, String suffix) throws IOException {
         try (Stream<Path> files = Files.walk(root)) {
-            return files.filter(file -> Files.isRegularFile(file) && file.toString().endsWith(suffix)).sorted().toList();
+            return files.filter(
+                            file -> Files.isRegularFile(file) && file.toString().endsWith(suffix))
+                    .sorted()
+                    .toList();
         }
     }
 

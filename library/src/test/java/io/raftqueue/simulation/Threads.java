@@ -38,7 +38,9 @@ public final class Threads {
 
     /** Returns the live threads whose names have this prefix. */
     public static List<Thread> named(String prefix) {
-        return Thread.getAllStackTraces().keySet().stream().filter(thread -> thread.getName().startsWith(prefix)).toList();
+        return Thread.getAllStackTraces().keySet().stream()
+                .filter(thread -> thread.getName().startsWith(prefix))
+                .toList();
     }
 
     /** Returns the bytes that the current thread allocates for the task. */

@@ -1,20 +1,18 @@
 package io.raftqueue.server;
 
-import io.raftqueue.server.client.CommandRun;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.RaftNode;
 import io.raftqueue.Tls;
 import io.raftqueue.pages.Page;
+import io.raftqueue.server.client.CommandRun;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.secrets.Trust;
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.Prerequisites;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -45,7 +43,10 @@ class CertsCommandTest {
     Path directory;
 
     private CommandRun certs(String... arguments) {
-        return CommandRun.queue(Map.of(), Stream.concat(Stream.of("certs", "-dir=" + directory.resolve("certs")), Arrays.stream(arguments)).toArray(String[]::new));
+        return CommandRun.queue(
+                Map.of(),
+                Stream.concat(Stream.of("certs", "-dir=" + directory.resolve("certs")), Arrays.stream(arguments))
+                        .toArray(String[]::new));
     }
 
     private Path file(String name) {

@@ -1,7 +1,5 @@
 package io.raftqueue.server;
 
-import io.raftqueue.server.client.CommandRun;
-import java.util.ArrayList;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
@@ -13,16 +11,16 @@ import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.internal.base.access.AccessFile;
 import io.raftqueue.internal.base.text.HostPort;
 import io.raftqueue.internal.base.tls.NodeTls;
+import io.raftqueue.server.client.CommandRun;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.secrets.CertificateDirectory;
 import io.raftqueue.server.secrets.Host;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;

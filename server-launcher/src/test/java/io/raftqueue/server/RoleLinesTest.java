@@ -1,22 +1,15 @@
 package io.raftqueue.server;
 
-import org.junit.jupiter.api.AutoClose;
-import io.raftqueue.simulation.Proxies;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import ch.qos.logback.classic.Level;
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
 import io.raftqueue.MemberStatus;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.RaftNode;
 import io.raftqueue.Role;
 import io.raftqueue.internal.engine.replica.LoggedLines;
 import io.raftqueue.internal.engine.replica.status.ClusterEventLog;
-import java.lang.reflect.Proxy;
-import java.time.Duration;
+import io.raftqueue.simulation.Proxies;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -24,11 +17,9 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.slf4j.LoggerFactory;
 
 class RoleLinesTest {
     private static final String REMOVED = "node01 was removed from cluster 3f2a: stop it";
@@ -70,10 +61,10 @@ class RoleLinesTest {
     /** Returns started role lines for a node whose status is {@link #currentStatus}. */
     private RoleLogger lines() {
         RaftNode node = Proxies.of(RaftNode.class, (proxy, method, arguments) -> switch (method.getName()) {
-                    case "status" -> Objects.requireNonNullElse(transientStatuses.poll(), currentStatus);
-                    case "id" -> currentStatus.id();
-                    default -> null;
-                });
+            case "status" -> Objects.requireNonNullElse(transientStatuses.poll(), currentStatus);
+            case "id" -> currentStatus.id();
+            default -> null;
+        });
         var lines = new RoleLogger(node, scheduler, () -> joining);
         lines.start();
         return lines;
@@ -129,8 +120,8 @@ class RoleLinesTest {
         awaitFirstCheck();
         currentStatus = status(Role.LEARNER, "3f2a", "node02", 2, 1);
         lines.membersChanged(currentStatus.members());
-        await().untilAsserted(() ->
-                assertThat(log.messages()).containsExactly("node01 is learner in cluster 3f2a (leader node02, 2 members)"));
+        await().untilAsserted(() -> assertThat(log.messages())
+                .containsExactly("node01 is learner in cluster 3f2a (leader node02, 2 members)"));
     }
 
     /** It knows no members until its first snapshot has arrived. */

@@ -39,8 +39,12 @@ class TokenCommandTest {
     }
 
     private int token(String... arguments) {
-        String[] line = Stream.concat(Stream.of("token", "-access=" + file()), Arrays.stream(arguments)).toArray(String[]::new);
-        return CommandLines.of(line, Map.of()).setOut(new PrintWriter(out, true)).setErr(new PrintWriter(err, true)).execute(line);
+        String[] line = Stream.concat(Stream.of("token", "-access=" + file()), Arrays.stream(arguments))
+                .toArray(String[]::new);
+        return CommandLines.of(line, Map.of())
+                .setOut(new PrintWriter(out, true))
+                .setErr(new PrintWriter(err, true))
+                .execute(line);
     }
 
     @Test

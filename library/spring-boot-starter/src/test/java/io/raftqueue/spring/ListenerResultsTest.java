@@ -1,6 +1,5 @@
 package io.raftqueue.spring;
 
-import org.junit.jupiter.api.AutoClose;
 import static io.raftqueue.spring.Applications.TEMPORARY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -21,7 +20,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -42,6 +41,7 @@ class ListenerResultsTest {
 
     @AutoClose
     private static ConfigurableApplicationContext application;
+
     private static QueueTemplate queues;
 
     record Export(String fileUrl, LocalDate validUntil) {}

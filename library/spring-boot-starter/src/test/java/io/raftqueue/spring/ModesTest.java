@@ -1,6 +1,5 @@
 package io.raftqueue.spring;
 
-import io.raftqueue.simulation.Proxies;
 import static io.raftqueue.spring.Applications.TEMPORARY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -21,13 +20,13 @@ import io.raftqueue.Tls;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.simulation.FreePorts;
+import io.raftqueue.simulation.Proxies;
 import io.raftqueue.simulation.SampleSettings;
 import io.raftqueue.simulation.TestAuthority;
 import io.raftqueue.spring.Applications.StarterOnly;
 import io.raftqueue.spring.internal.declaration.QueueConfigurer;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.Proxy;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -251,10 +250,14 @@ class ModesTest {
     void settingsReachAQueueThatWasWrittenBeforeChangeSettings() {
         RaftNode real = applications.closeLater(RaftNode.temporary());
         RaftQueue<String> orders = real.queue("orders", PayloadCodec.string());
-        Object old = Proxies.of(RaftQueue.class, (proxy, method, arguments) -> method.getName().equals("changeSettings")
+        Object old = Proxies.of(
+                RaftQueue.class,
+                (proxy, method, arguments) -> method.getName().equals("changeSettings")
                         ? InvocationHandler.invokeDefault(proxy, method, arguments)
                         : method.invoke(orders, arguments));
-        QueueProvider provider = Proxies.of(QueueProvider.class, (proxy, method, arguments) -> method.getName().equals("queue") ? old : method.invoke(real, arguments));
+        QueueProvider provider = Proxies.of(
+                QueueProvider.class,
+                (proxy, method, arguments) -> method.getName().equals("queue") ? old : method.invoke(real, arguments));
         new QueueConfigurer(provider, Map.of("orders", Map.of("lease", "5m"))).ensureApplied("orders");
         assertThat(orders.settings()).containsEntry("lease", "5m");
     }
@@ -377,7 +380,9 @@ class ModesTest {
     void aFailedNodeBreaksLivenessAndTheApplicationsOwnRefusalIsKept() throws Exception {
         RaftNode real = applications.closeLater(RaftNode.temporary());
         var status = new AtomicReference<>(status(List.of(), false));
-        RaftNode node = Proxies.of(RaftNode.class, (proxy, method, arguments) ->
+        RaftNode node = Proxies.of(
+                RaftNode.class,
+                (proxy, method, arguments) ->
                         method.getName().equals("status") ? status.get() : method.invoke(real, arguments));
         var application =
                 applications.start(List.of(StarterOnly.class), beans -> beans.registerBean(RaftNode.class, () -> node));

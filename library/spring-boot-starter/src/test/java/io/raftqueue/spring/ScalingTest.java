@@ -1,6 +1,5 @@
 package io.raftqueue.spring;
 
-import io.raftqueue.simulation.Proxies;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -10,8 +9,8 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.internal.model.spi.InternalNode;
 import io.raftqueue.pages.Page;
 import io.raftqueue.simulation.FreePorts;
+import io.raftqueue.simulation.Proxies;
 import java.io.IOException;
-import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -157,7 +156,9 @@ class ScalingTest {
                 .join("127.0.0.10:" + port)
                 .directory(directory.resolve("new"))
                 .start();
-        var wrapper = Proxies.of(RaftNode.class, (proxy, method, arguments) ->
+        var wrapper = Proxies.of(
+                RaftNode.class,
+                (proxy, method, arguments) ->
                         method.getName().equals("status") ? ready : method.invoke(outside, arguments));
 
         var application = applications.start(
@@ -183,9 +184,9 @@ class ScalingTest {
         node.awaitReady(TIMEOUT);
         var announced = new AtomicBoolean();
         var observed = Proxies.of(InternalNode.class, (proxy, method, arguments) -> {
-                    announced.compareAndSet(false, method.getName().equals("announceClosing"));
-                    return method.invoke(node, arguments);
-                });
+            announced.compareAndSet(false, method.getName().equals("announceClosing"));
+            return method.invoke(node, arguments);
+        });
         var application = applications.start(
                 List.of(Applications.StarterOnly.class),
                 context -> context.registerBean(

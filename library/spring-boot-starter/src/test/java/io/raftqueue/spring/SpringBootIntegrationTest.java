@@ -1,6 +1,5 @@
 package io.raftqueue.spring;
 
-import io.raftqueue.simulation.Proxies;
 import static io.raftqueue.spring.Applications.TEMPORARY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -11,9 +10,9 @@ import io.micrometer.tracing.Tracer;
 import io.raftqueue.RaftNode;
 import io.raftqueue.SendOptions;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.simulation.Proxies;
 import io.raftqueue.spring.Applications.Everything;
 import io.raftqueue.spring.Applications.StarterOnly;
-import java.lang.reflect.Proxy;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;

@@ -1,6 +1,5 @@
 package io.raftqueue.internal.client;
 
-import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.base.heap.HeapBudget;
@@ -19,7 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -56,6 +55,7 @@ class ClientProgressModelTest {
 
     @AutoClose
     private DemandSimulation world;
+
     private SimulatedClientBackend client;
     private LocalConsumers consumers;
     private long heldBytes;

@@ -1,6 +1,5 @@
 package io.raftqueue.internal.client;
 
-import org.junit.jupiter.api.AutoClose;
 import static io.raftqueue.internal.client.DemandSimulation.COMMIT_MILLIS;
 import static io.raftqueue.internal.client.DemandSimulation.ROUND_TRIP_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -28,7 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -46,6 +45,7 @@ class DemandSimulationTest {
 
     @AutoClose
     private DemandSimulation world;
+
     private List<String> queues;
 
     private Client start(int seed, int nodes, int queueCount) {

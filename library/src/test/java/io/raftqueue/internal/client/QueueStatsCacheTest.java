@@ -1,6 +1,5 @@
 package io.raftqueue.internal.client;
 
-import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.model.command.Command;
@@ -17,13 +16,14 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** Which of two responses a client believes, and when it wakes its waiting callers. */
 class QueueStatsCacheTest {
     @AutoClose
     private final InMemoryReplica replica = new InMemoryReplica(SingleNodeFixture.options(100));
+
     private final ReplicatedQueueStats one = afterASend();
     private final ReplicatedQueueStats two = afterASend();
     private final QueueStatsCache cache = new QueueStatsCache();

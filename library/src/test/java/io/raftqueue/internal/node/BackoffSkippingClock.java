@@ -1,11 +1,11 @@
 package io.raftqueue.internal.node;
 
-import io.raftqueue.simulation.Threads;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.internal.base.time.ForwardingClock;
 import io.raftqueue.internal.base.time.ManualClock;
+import io.raftqueue.simulation.Threads;
 import java.time.Duration;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;

@@ -1,6 +1,5 @@
 package io.raftqueue.internal.node;
 
-import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -25,7 +24,7 @@ import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** Tests browsing concurrently with sends and takes. */
@@ -35,6 +34,7 @@ class BrowseTest {
 
     @AutoClose
     private final SingleNodeFixture fixture = new SingleNodeFixture();
+
     private final RaftQueue<String> queue = fixture.queue();
     private final AtomicBoolean stop = new AtomicBoolean();
 

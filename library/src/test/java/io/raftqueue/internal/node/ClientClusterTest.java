@@ -1,7 +1,5 @@
 package io.raftqueue.internal.node;
 
-import io.raftqueue.simulation.Resources;
-import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -21,14 +19,14 @@ import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.simulation.FaultProxy;
 import io.raftqueue.simulation.FaultProxy.Fault;
 import io.raftqueue.simulation.FreePorts;
+import io.raftqueue.simulation.Resources;
 import io.raftqueue.testing.TestCluster;
 import io.raftqueue.testing.TestClusters;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -62,7 +60,8 @@ class ClientClusterTest {
         RaftNode replacement = newCluster();
         String address = "localhost:" + FreePorts.one();
         HttpAdapter oldHttp = serve(old, address);
-        RaftQueueClient client = resources.add(RaftQueueClient.builder().to(address).open());
+        RaftQueueClient client =
+                resources.add(RaftQueueClient.builder().to(address).open());
         RaftQueueClient other = resources.add(RaftQueueClient.builder()
                 .to(serve(replacement, "localhost:0").address())
                 .open());
@@ -113,8 +112,8 @@ class ClientClusterTest {
         RaftNode node = newCluster();
         String address = "localhost:" + FreePorts.one();
         HttpAdapter http = serve(node, address);
-        RaftNode view =
-                jobs(resources.add(RaftQueueClient.builder().to(address).open())).node();
+        RaftNode view = jobs(resources.add(RaftQueueClient.builder().to(address).open()))
+                .node();
 
         await().until(() -> view.status().ready());
         assertThat(view.status().leaderId()).isEqualTo(node.id());

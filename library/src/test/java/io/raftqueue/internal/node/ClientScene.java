@@ -1,6 +1,5 @@
 package io.raftqueue.internal.node;
 
-import io.raftqueue.simulation.Proxies;
 import io.raftqueue.DeadLetters;
 import io.raftqueue.MessageState;
 import io.raftqueue.RaftNode;
@@ -9,9 +8,8 @@ import io.raftqueue.RaftQueueClient;
 import io.raftqueue.SendOptions;
 import io.raftqueue.Subscription;
 import io.raftqueue.codec.PayloadCodec;
-import java.lang.reflect.InvocationTargetException;
+import io.raftqueue.simulation.Proxies;
 import java.lang.reflect.Method;
-import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
@@ -67,7 +65,7 @@ final class ClientScene {
     <T> T recording(Class<? super T> type, T handle) {
         return (T) Proxies.of(type, (proxy, method, arguments) -> {
             called.add(method);
-                            return Proxies.forward(handle, method, arguments);
+            return Proxies.forward(handle, method, arguments);
         });
     }
 

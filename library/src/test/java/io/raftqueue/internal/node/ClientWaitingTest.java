@@ -1,6 +1,5 @@
 package io.raftqueue.internal.node;
 
-import io.raftqueue.simulation.Threads;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -12,6 +11,7 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.internal.model.protocol.ClientRequest;
 import io.raftqueue.simulation.StubServer;
+import io.raftqueue.simulation.Threads;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -184,9 +184,7 @@ class ClientWaitingTest {
             }
 
             await().until(() -> handled.size() == 30);
-            await().until(
-                            () -> Threads.named(prefix).size(),
-                            threads -> threads > 0 && threads <= 32);
+            await().until(() -> Threads.named(prefix).size(), threads -> threads > 0 && threads <= 32);
         }
     }
 }

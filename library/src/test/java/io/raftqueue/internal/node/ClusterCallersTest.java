@@ -1,10 +1,10 @@
 package io.raftqueue.internal.node;
 
-import io.raftqueue.TestNodes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.NodeOptions;
 import io.raftqueue.RaftQueue;
+import io.raftqueue.TestNodes;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.base.time.Clock;
 import io.raftqueue.internal.engine.replica.NodeReplicas;
@@ -33,10 +33,13 @@ class ClusterCallersTest {
     private final Queue<String> handled = new ConcurrentLinkedQueue<>();
 
     private static ReplicatedNode node(NodeReplicas cluster, int member) {
-        var options = TestNodes.options("node" + member,
+        var options = TestNodes.options(
+                "node" + member,
                 Path.of("unused"),
                 new NodeOptions.Begin.Restart(),
-                "localhost:1", Duration.ofSeconds(10), true);
+                "localhost:1",
+                Duration.ofSeconds(10),
+                true);
         return MemberNode.start(options, Clock.SYSTEM, ignored -> cluster.replica(member), 16 << 20);
     }
 

@@ -107,8 +107,7 @@ class ClusterJobsTest {
             }
             await().until(() -> started.get() > messages / 3);
             cluster.stop(leader);
-            await()
-                    .until(() -> queue.node().queueStats("orders").acked() == messages);
+            await().until(() -> queue.node().queueStats("orders").acked() == messages);
         }
         assertThat(mostRunning).hasValueBetween(1, 3);
         assertThat(ahead).hasValue(0);

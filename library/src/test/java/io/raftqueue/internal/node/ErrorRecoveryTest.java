@@ -1,6 +1,5 @@
 package io.raftqueue.internal.node;
 
-import io.raftqueue.simulation.Proxies;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -16,8 +15,7 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.internal.base.time.Clock;
 import io.raftqueue.internal.client.http.ServerAddresses;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Proxy;
+import io.raftqueue.simulation.Proxies;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -56,11 +54,11 @@ class ErrorRecoveryTest {
 
     private Clock failingClock() {
         return Proxies.of(Clock.class, (proxy, method, arguments) -> {
-                    if (method.getName().equals("nanoTime") && untilError.decrementAndGet() == 0) {
-                        throw new OutOfMemoryError("injected");
-                    }
-                                            return Proxies.forward(Clock.SYSTEM, method, arguments);
-                });
+            if (method.getName().equals("nanoTime") && untilError.decrementAndGet() == 0) {
+                throw new OutOfMemoryError("injected");
+            }
+            return Proxies.forward(Clock.SYSTEM, method, arguments);
+        });
     }
 
     @AfterEach

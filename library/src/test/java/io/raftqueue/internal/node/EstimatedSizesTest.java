@@ -1,6 +1,5 @@
 package io.raftqueue.internal.node;
 
-import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.Deliveries;
@@ -13,7 +12,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -24,6 +23,7 @@ class EstimatedSizesTest {
 
     @AutoClose
     private final SingleNodeFixture fixture = new SingleNodeFixture(64 << 20, LARGE_BYTES);
+
     private RaftQueue<byte[]> queue;
 
     @BeforeEach

@@ -1,14 +1,13 @@
 package io.raftqueue.internal.node;
 
-import io.raftqueue.TestNodes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.NodeFigure;
-import io.raftqueue.NodeOptions;
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.Role;
+import io.raftqueue.TestNodes;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.base.heap.HeapBudget;
 import io.raftqueue.internal.base.time.Clock;
@@ -79,10 +78,7 @@ class IdleNodeTest {
         for (int i = 0; i < count; i++) {
             String id = "node" + i;
             nodes.add(MemberNode.start(
-                    TestNodes.options(id,
-                            directory.resolve(id),
-                            list,
-                            addresses.get(i), TIMEOUT, false),
+                    TestNodes.options(id, directory.resolve(id), list, addresses.get(i), TIMEOUT, false),
                     new TransportChoice(TestTransport.SELECTED, null),
                     new Timing(clock, Timing.DEFAULT.electionTimeout()),
                     HeapBudget.ofThisProcess(),

@@ -1,6 +1,5 @@
 package io.raftqueue.internal.node;
 
-import io.raftqueue.simulation.Threads;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -14,6 +13,7 @@ import io.raftqueue.internal.model.spi.InternalNode;
 import io.raftqueue.simulation.ChildJvm;
 import io.raftqueue.simulation.FaultProxy;
 import io.raftqueue.simulation.StubServer;
+import io.raftqueue.simulation.Threads;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

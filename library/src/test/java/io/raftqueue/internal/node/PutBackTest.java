@@ -1,6 +1,5 @@
 package io.raftqueue.internal.node;
 
-import io.raftqueue.simulation.Threads;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -16,6 +15,7 @@ import io.raftqueue.StorageFullException;
 import io.raftqueue.TakenMessages;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.model.command.Command;
+import io.raftqueue.simulation.Threads;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,6 +1,5 @@
 package io.raftqueue.internal.node;
 
-import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.testing.QueueTestSuiteBuilder;
@@ -20,7 +19,7 @@ import junit.framework.Test;
 import junit.framework.TestFailure;
 import junit.framework.TestResult;
 import junit.framework.TestSuite;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
 
@@ -41,6 +40,7 @@ class QueueViewSuiteTest {
 
     @AutoClose
     private static final RaftNode NODE = TestNodes.temporary();
+
     private static final List<String> QUEUES = new ArrayList<>();
     private static int created;
 

@@ -1,6 +1,5 @@
 package io.raftqueue.internal.node;
 
-import io.raftqueue.simulation.Threads;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -17,6 +16,7 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.model.command.Setting;
 import io.raftqueue.internal.model.spi.InternalNode;
 import io.raftqueue.internal.model.spi.RawQueues;
+import io.raftqueue.simulation.Threads;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.lang.management.ManagementFactory;

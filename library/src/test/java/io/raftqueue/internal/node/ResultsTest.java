@@ -1,6 +1,5 @@
 package io.raftqueue.internal.node;
 
-import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -16,7 +15,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -27,6 +26,7 @@ class ResultsTest {
 
     @AutoClose
     private final SingleNodeFixture fixture = new SingleNodeFixture(1 << 20, SERVER_LIMIT);
+
     private final RaftQueue<String> queue = fixture.queue();
 
     ResultsTest() {

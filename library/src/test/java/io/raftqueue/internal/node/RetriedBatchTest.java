@@ -1,6 +1,5 @@
 package io.raftqueue.internal.node;
 
-import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.Deliveries;
@@ -8,7 +7,7 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.PayloadCodec;
 import java.time.Duration;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 

@@ -62,8 +62,7 @@ class ShortOutageTest {
             sendAndTakeFor(Duration.ofSeconds(10), cluster.node(leader).queue("busy", PayloadCodec.bytes()));
             cluster.start(offline);
             long committed = cluster.node(leader).status().commitIndex();
-            await()
-                    .until(() -> cluster.node(offline).status().appliedIndex() >= committed);
+            await().until(() -> cluster.node(offline).status().appliedIndex() >= committed);
             assertThat(carriedBytes(cluster.directory(offline))).isLessThan(BACKLOG * MEGABYTE / 4);
         }
     }

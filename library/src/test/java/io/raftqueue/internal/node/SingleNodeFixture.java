@@ -1,7 +1,5 @@
 package io.raftqueue.internal.node;
 
-import io.raftqueue.simulation.Threads;
-import java.util.ArrayList;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.Delivery;
@@ -18,9 +16,8 @@ import io.raftqueue.simulation.FaultProxy;
 import io.raftqueue.simulation.ReverseProxy;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
-import java.util.concurrent.FutureTask;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Assumptions;
 
@@ -193,8 +190,8 @@ public final class SingleNodeFixture implements AutoCloseable {
         if (client != null) {
             client.close();
             closeProxy.run();
-}
-servers.forEach(HttpAdapter::close);
+        }
+        servers.forEach(HttpAdapter::close);
         node.close();
     }
 }

@@ -1,15 +1,15 @@
 package io.raftqueue.internal.node;
 
-import org.junit.jupiter.api.AutoClose;
 import io.raftqueue.RaftQueue;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 
 /** Base class that gives each test its own node and the queue {@code orders}. */
 abstract class SingleNodeTestBase {
     @AutoClose
     final SingleNodeFixture fixture = new SingleNodeFixture();
+
     final InMemoryReplica replica = fixture.replica;
     final RaftQueue<String> queue = fixture.queue();
 

@@ -263,13 +263,11 @@ class VotersClusterTest {
             orders(busy).send("long");
             Worker worker = startJob(orders(busy), mayFinish);
             var drained = CompletableFuture.runAsync(worker::close, task -> new Thread(task).start());
-            await()
-                    .until(() -> ((ReplicatedNode) busy).workers.activity().drainNanos() > 0);
+            await().until(() -> ((ReplicatedNode) busy).workers.activity().drainNanos() > 0);
             var stopped = CompletableFuture.runAsync(
                     () -> stopTogether(cluster, IntStream.of(2, 3)), task -> new Thread(task).start());
 
-            await()
-                    .until(() -> stopped.isDone() || log.drain().toString().contains("keeps running"));
+            await().until(() -> stopped.isDone() || log.drain().toString().contains("keeps running"));
             boolean leftEarly = stopped.isDone();
             mayFinish.complete(null);
 
@@ -292,8 +290,7 @@ class VotersClusterTest {
 
             var closed = CompletableFuture.runAsync(owner::close, task -> new Thread(task).start());
             try {
-                await()
-                        .until(() -> node.voterStatus().members().get(0).closing());
+                await().until(() -> node.voterStatus().members().get(0).closing());
             } finally {
                 mayFinish.complete(null);
             }

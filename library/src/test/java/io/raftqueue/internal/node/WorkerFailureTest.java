@@ -1,6 +1,5 @@
 package io.raftqueue.internal.node;
 
-import io.raftqueue.simulation.Threads;
 import static io.raftqueue.internal.node.SingleNodeFixture.awaitExtendedBeyond;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -13,6 +12,7 @@ import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.engine.replica.LoggedLines;
 import io.raftqueue.internal.node.worker.Workers;
+import io.raftqueue.simulation.Threads;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;

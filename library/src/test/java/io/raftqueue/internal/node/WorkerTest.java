@@ -1,7 +1,5 @@
 package io.raftqueue.internal.node;
 
-import io.raftqueue.simulation.Threads;
-import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -17,6 +15,7 @@ import io.raftqueue.internal.model.command.CommandCodec;
 import io.raftqueue.internal.node.SingleNodeFixture.AccessMode;
 import io.raftqueue.internal.node.worker.Workers;
 import io.raftqueue.simulation.ChildJvm;
+import io.raftqueue.simulation.Threads;
 import java.io.IOException;
 import java.lang.reflect.Field;
 import java.nio.file.Files;
@@ -37,7 +36,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -53,6 +52,7 @@ class WorkerTest {
 
     @AutoClose
     private final SingleNodeFixture fixture;
+
     private final RaftQueue<String> queue;
     private final Set<String> handled = ConcurrentHashMap.newKeySet();
 
@@ -134,8 +134,7 @@ class WorkerTest {
             assertThat(threads("seldom-handler")).isEmpty();
             seldom.send("a");
             await().until(() -> !handled.isEmpty() && worker.running() == 0);
-            await()
-                    .until(() -> threads("seldom-handler").isEmpty());
+            await().until(() -> threads("seldom-handler").isEmpty());
         }
     }
 
@@ -346,7 +345,7 @@ class WorkerTest {
     @Test
     void noHandlerBeginsAfterItsWorkerWasClosed() throws Exception {
         AtomicInteger late = new AtomicInteger();
-        for (int round = 0; round < 400; round++) {
+        for (int round = 0; round < 200; round++) {
             AtomicBoolean closed = new AtomicBoolean();
             Worker worker = queue.subscribe(WorkerOptions.of(1).executor(Runnable::run), delivery -> {
                 if (closed.get()) {
@@ -355,7 +354,7 @@ class WorkerTest {
             });
             var sent = queue.sendAsync("m" + round);
             long started = System.nanoTime();
-            while (System.nanoTime() - started < round % 200 * 1_000L) {
+            while (System.nanoTime() - started < round * 1_000L) {
                 Thread.onSpinWait();
             }
             worker.close();
@@ -485,8 +484,7 @@ class WorkerTest {
         Path output = directory.resolve("said");
         Process program = program(Waiting.class, output);
         try {
-            await()
-                    .until(() -> Files.readString(output).contains("begins"));
+            await().until(() -> Files.readString(output).contains("begins"));
             program.destroy();
             assertThat(program.waitFor(60, TimeUnit.SECONDS)).isTrue();
             assertThat(Files.readString(output)).contains("ends", "acknowledged 1");

@@ -1,12 +1,12 @@
 package io.raftqueue.server.client;
 
-import java.time.Duration;
-import io.raftqueue.server.client.messages.QueueClient;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import io.raftqueue.server.client.terminal.CommandFailure;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.raftqueue.server.client.messages.QueueClient;
+import io.raftqueue.server.client.terminal.CommandFailure;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;

@@ -1,21 +1,18 @@
 package io.raftqueue.server.client;
 
-import io.raftqueue.simulation.Resources;
-import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftqueue.internal.base.text.HostPort;
 import io.raftqueue.internal.client.http.ServerAddress;
 import io.raftqueue.simulation.FreePorts;
+import io.raftqueue.simulation.Resources;
 import io.raftqueue.simulation.StubServer;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 

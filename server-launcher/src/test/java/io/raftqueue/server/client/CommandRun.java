@@ -1,9 +1,8 @@
 package io.raftqueue.server.client;
 
-import java.io.InputStream;
 import io.raftqueue.server.CommandLines;
-import io.raftqueue.server.Main;
 import io.raftqueue.server.client.terminal.Output;
+import java.io.InputStream;
 import java.io.StringWriter;
 import java.util.List;
 import java.util.Map;

@@ -1,13 +1,13 @@
 package io.raftqueue.server.client;
 
-import java.util.List;
-import java.time.Duration;
-import java.util.UUID;
-import java.util.Set;
-import java.io.IOException;
-import io.raftqueue.internal.model.command.DeliveryCommand;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.internal.model.command.DeliveryCommand;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -128,8 +128,7 @@ class DamagedRequestsTest extends ProxiedNodeFixture {
 
     @Test
     void firstImportDoesNotCountItsMessagesAsKnown() {
-        injectFaults(
-                containing("1000001"), ProxiedNodeFixture::dropResponse, DamagedRequestsTest::storageFull);
+        injectFaults(containing("1000001"), ProxiedNodeFixture::dropResponse, DamagedRequestsTest::storageFull);
 
         CommandRun imported = runWithStdin(numbers(40), "import", "--to=" + name);
 

@@ -1,6 +1,5 @@
 package io.raftqueue.server.client;
 
-import io.raftqueue.http.ServedNodeFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -9,12 +8,11 @@ import io.raftqueue.NodeDirectory;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.SendOptions;
-import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.http.MessageLines;
+import io.raftqueue.http.ServedNodeFixture;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -22,8 +20,6 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -36,7 +32,8 @@ class ImportCommandTest extends ServedNodeFixture {
         String[] arguments = new String[options.length + 1];
         arguments[0] = "import";
         System.arraycopy(options, 0, arguments, 1, options.length);
-        return CommandRun.withStdin(new ByteArrayInputStream(lines.getBytes(StandardCharsets.UTF_8)), http.address(), arguments);
+        return CommandRun.withStdin(
+                new ByteArrayInputStream(lines.getBytes(StandardCharsets.UTF_8)), http.address(), arguments);
     }
 
     private static long size(String queue) {

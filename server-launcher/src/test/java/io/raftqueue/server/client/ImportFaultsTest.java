@@ -1,12 +1,12 @@
 package io.raftqueue.server.client;
 
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.ParameterizedTest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests what an import stores and reports when lines are invalid, requests fail, or it is repeated. */
 class ImportFaultsTest extends ProxiedNodeFixture {
@@ -147,7 +147,11 @@ class ImportFaultsTest extends ProxiedNodeFixture {
     /** Imports two exports that were saved with a byte order mark and concatenated. */
     @Test
     void firstLineOfEachFileIsImported() {
-        CommandRun imported = runWithStdin(List.of("\uFEFF" + line(name, "ready", "\"payload\":7"), "\uFEFF" + line(name, "ready", "\"payload\":8")), "import");
+        CommandRun imported = runWithStdin(
+                List.of(
+                        "\uFEFF" + line(name, "ready", "\"payload\":7"),
+                        "\uFEFF" + line(name, "ready", "\"payload\":8")),
+                "import");
 
         assertThat(stored()).as(imported.toString()).containsExactly("7", "8");
     }

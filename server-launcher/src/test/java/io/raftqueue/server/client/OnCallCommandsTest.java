@@ -1,7 +1,5 @@
 package io.raftqueue.server.client;
 
-import io.raftqueue.simulation.Resources;
-import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -15,13 +13,14 @@ import io.raftqueue.Settlement;
 import io.raftqueue.Worker;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.simulation.Resources;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -37,7 +36,8 @@ class OnCallCommandsTest {
     private final Resources resources = new Resources();
 
     private final RaftNode node = resources.add(RaftNode.temporary());
-    private final HttpAdapter http = resources.add(HttpAdapter.builder(node).address("localhost:0").start());
+    private final HttpAdapter http =
+            resources.add(HttpAdapter.builder(node).address("localhost:0").start());
     private final RaftQueue<String> orders = node.queue("orders", PayloadCodec.string());
 
     @BeforeEach
@@ -50,7 +50,8 @@ class OnCallCommandsTest {
     }
 
     private void work(String script) {
-        CommandRun work = CommandRun.against(http.address(), "work", "orders", "--until-empty", "--", "sh", "-c", script);
+        CommandRun work =
+                CommandRun.against(http.address(), "work", "orders", "--until-empty", "--", "sh", "-c", script);
         assertThat(work.code()).as(work.toString()).isZero();
     }
 

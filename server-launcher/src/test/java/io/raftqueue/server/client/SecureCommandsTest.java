@@ -130,8 +130,7 @@ class SecureCommandsTest {
                 Files.writeString(token, fresh);
                 var revoked = new NodeClient(Duration.ofSeconds(30), new ClientCredentials(null, old));
                 HostPort address = HostPort.parse(http.address(), HostPort.Use.CONNECT);
-                await()
-                        .until(() -> revoked.get(address, "/queues").status() == 401);
+                await().until(() -> revoked.get(address, "/queues").status() == 401);
             } finally {
                 Files.createFile(done);
             }

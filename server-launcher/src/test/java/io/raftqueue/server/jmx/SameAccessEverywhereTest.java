@@ -1,6 +1,5 @@
 package io.raftqueue.server.jmx;
 
-import org.junit.jupiter.api.AutoClose;
 import static io.raftqueue.server.jmx.EveryInterface.WAIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -45,7 +44,7 @@ import javax.management.InstanceNotFoundException;
 import javax.management.MBeanOperationInfo;
 import javax.management.ObjectName;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -86,6 +85,7 @@ class SameAccessEverywhereTest {
 
     @AutoClose
     private static EveryInterface server;
+
     private static int queues;
 
     /** A queue with four messages: "a" is dead, "b" is leased, "c" is delayed and named "n", and "d" is ready. */

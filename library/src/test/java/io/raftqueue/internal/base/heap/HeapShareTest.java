@@ -1,12 +1,12 @@
 package io.raftqueue.internal.base.heap;
 
-import org.junit.jupiter.api.AutoClose;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ExecutorService;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 class HeapShareTest {
@@ -23,13 +23,15 @@ class HeapShareTest {
         for (int round = 0; round < ROUNDS; round++) {
             HeapShare share = budget.share();
             var started = new CountDownLatch(1);
-            CompletableFuture<Void> user = CompletableFuture.runAsync(() -> {
-                for (int i = 0; i < 500; i++) {
-                    share.add(5);
-                    share.add(-5);
-                    started.countDown();
-}
-}, thread);
+            CompletableFuture<Void> user = CompletableFuture.runAsync(
+                    () -> {
+                        for (int i = 0; i < 500; i++) {
+                            share.add(5);
+                            share.add(-5);
+                            started.countDown();
+                        }
+                    },
+                    thread);
             started.await();
             share.close();
             user.join();

@@ -107,11 +107,10 @@ class ClusterOverTlsTest {
             RaftNode untrusted = start(builder("node04", new TestAuthority("other").member("node04"))
                     .raftAddress("localhost:" + ports.get(3))
                     .join("localhost:" + ports.get(1)));
-            await()
-                    .untilAsserted(() -> assertThat(untrusted.status().notReady())
-                            .singleElement()
-                            .asString()
-                            .contains("its certificate is signed by CN=shop, and this node trusts only CN=other"));
+            await().untilAsserted(() -> assertThat(untrusted.status().notReady())
+                    .singleElement()
+                    .asString()
+                    .contains("its certificate is signed by CN=shop, and this node trusts only CN=other"));
             await().pollDelay(Duration.ofSeconds(3)).until(() -> true);
             assertThat(log.drain()).singleElement().asString().contains("it rejects the certificate of this node");
             assertThat(nodes.get(0).status().members()).hasSize(3);
@@ -132,8 +131,7 @@ class ClusterOverTlsTest {
                 .jmx(false)
                 .raftAddress("localhost:" + ports.get(1))
                 .join("localhost:" + ports.get(0)));
-        await()
-                .during(Duration.ofSeconds(3))
+        await().during(Duration.ofSeconds(3))
                 .until(() -> plain.status()
                         .notReady()
                         .toString()

@@ -1,6 +1,5 @@
 package io.raftqueue.internal.engine.clients;
 
-import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.NodeOptions;
@@ -24,7 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** The roles that a client needs to store a result, and to read an outcome. */
@@ -36,6 +35,7 @@ class OutcomeAccessTest {
 
     @AutoClose
     private final InMemoryReplica replica = new InMemoryReplica(options, clock);
+
     private final ClientService service =
             new ClientService(replica, replica, options, clock.newSteppedScheduler(), Runnable::run);
 

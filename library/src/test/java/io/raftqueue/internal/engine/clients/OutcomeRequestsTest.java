@@ -1,6 +1,5 @@
 package io.raftqueue.internal.engine.clients;
 
-import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.NodeOptions;
@@ -22,7 +21,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** A small request holds hundreds of waits, so the limits on requests do not bound their heap. */
@@ -38,6 +37,7 @@ class OutcomeRequestsTest {
             return heap;
         }
     };
+
     private final ClientService service =
             new ClientService(replica, replica, options, clock.newSteppedScheduler(), Runnable::run);
 

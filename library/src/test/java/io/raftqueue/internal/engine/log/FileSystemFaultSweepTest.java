@@ -1,6 +1,5 @@
 package io.raftqueue.internal.engine.log;
 
-import io.raftqueue.simulation.TestFiles;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.base.platform.PortableFiles;
@@ -10,6 +9,7 @@ import io.raftqueue.internal.engine.log.disk.PathFaults;
 import io.raftqueue.internal.engine.log.disk.PathFaults.Fault;
 import io.raftqueue.internal.engine.log.disk.PathFaults.Kind;
 import io.raftqueue.internal.engine.log.disk.PathFaults.Operation;
+import io.raftqueue.simulation.TestFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

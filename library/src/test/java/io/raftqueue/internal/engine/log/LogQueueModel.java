@@ -1,10 +1,10 @@
 package io.raftqueue.internal.engine.log;
 
-import io.raftqueue.internal.engine.log.disk.DiskDirectory;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.base.wire.WireReader;
 import io.raftqueue.internal.engine.consensus.Entry;
+import io.raftqueue.internal.engine.log.disk.DiskDirectory;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;

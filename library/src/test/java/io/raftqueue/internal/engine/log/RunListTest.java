@@ -1,12 +1,12 @@
 package io.raftqueue.internal.engine.log;
 
-import java.util.Map;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftqueue.internal.base.wire.WireWriter;
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
 import java.io.IOException;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
 import java.util.TreeMap;

@@ -1,10 +1,8 @@
 package io.raftqueue.internal.engine.log;
 
-import io.raftqueue.simulation.Threads;
 import static io.raftqueue.internal.model.command.Subscriptions.subscriber;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.sun.management.ThreadMXBean;
 import io.raftqueue.internal.base.wire.WireReader;
 import io.raftqueue.internal.engine.consensus.Entry;
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
@@ -21,10 +19,10 @@ import io.raftqueue.internal.model.command.StoredMessage;
 import io.raftqueue.internal.model.command.StoredState;
 import io.raftqueue.internal.model.command.Subscriber;
 import io.raftqueue.internal.model.command.Subscriptions;
+import io.raftqueue.simulation.Threads;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.util.EnumSet;
 import java.util.List;

@@ -1,9 +1,7 @@
 package io.raftqueue.internal.engine.queue;
 
-import io.raftqueue.simulation.Threads;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.sun.management.ThreadMXBean;
 import io.raftqueue.internal.base.text.ReservedHeaders;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.CommandBatch;
@@ -22,7 +20,7 @@ import io.raftqueue.internal.model.command.SendingCommand;
 import io.raftqueue.internal.model.command.SendingCommand.OutgoingMessage;
 import io.raftqueue.internal.model.command.Setting;
 import io.raftqueue.internal.model.command.StoredMessage;
-import java.lang.management.ManagementFactory;
+import io.raftqueue.simulation.Threads;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -182,7 +180,8 @@ class LargeBacklogTest {
 
         int rounds = 0;
         for (; !state.findPinningBodies(1, 1_000).isEmpty(); rounds++) {
-            assertThat(Threads.allocatedBy(() -> state.findPinningBodies(1, 10))).isLessThan(20_000);
+            assertThat(Threads.allocatedBy(() -> state.findPinningBodies(1, 10)))
+                    .isLessThan(20_000);
             QueueState.PinningBodies old = state.findPinningBodies(1, 1_000).get(0);
             apply(new Rewrite(
                     "big",

@@ -1,6 +1,5 @@
 package io.raftqueue.internal.engine.queue;
 
-import io.raftqueue.simulation.Proxies;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.base.text.ReservedHeaders;
@@ -47,8 +46,7 @@ import io.raftqueue.internal.model.command.Subscriber;
 import io.raftqueue.internal.model.command.Subscriptions;
 import io.raftqueue.internal.model.command.TenantStats;
 import io.raftqueue.internal.model.command.Unsubscribe;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Proxy;
+import io.raftqueue.simulation.Proxies;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -404,9 +402,9 @@ class StateModelTest {
         /** Returns a proxy that records all calls and forwards them. */
         private static Changes recording(List<Object> calls, Changes to) {
             return Proxies.of(Changes.class, (proxy, method, arguments) -> {
-                        calls.add(List.of(method.getName(), Arrays.asList(arguments)));
-                                                    return Proxies.forward(to, method, arguments);
-                    });
+                calls.add(List.of(method.getName(), Arrays.asList(arguments)));
+                return Proxies.forward(to, method, arguments);
+            });
         }
 
         private void restoreTwin() {

@@ -1,6 +1,5 @@
 package io.raftqueue.internal.engine.replica;
 
-import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -43,7 +42,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -58,6 +57,7 @@ class CapacityScenariosTest {
 
     @AutoClose
     private final SuppressedLogging silence = new SuppressedLogging();
+
     private final NodeScenario scenario = new NodeScenario(3);
     private long number;
 

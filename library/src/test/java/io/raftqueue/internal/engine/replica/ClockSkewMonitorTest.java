@@ -1,6 +1,5 @@
 package io.raftqueue.internal.engine.replica;
 
-import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.NodeOptions.Begin;
@@ -13,7 +12,7 @@ import io.raftqueue.internal.model.command.CommandCodec;
 import io.raftqueue.internal.model.command.MessageBody;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -24,6 +23,7 @@ class ClockSkewMonitorTest {
 
     @AutoClose
     private final LoggedLines lines = new LoggedLines(ClockSkewMonitor.class);
+
     private final IsolatedCore node = new IsolatedCore();
     private final ReplicaCore core = node.start(new Begin.Join("app1:3001"));
     private long index = 2;

@@ -1,7 +1,6 @@
 package io.raftqueue.internal.engine.replica;
 
 import io.raftqueue.internal.model.command.Command;
-import io.raftqueue.internal.model.command.MessageBody;
 import io.raftqueue.internal.model.command.MessageCodec;
 import io.raftqueue.internal.model.command.Result;
 import io.raftqueue.internal.model.command.StoredMessage;

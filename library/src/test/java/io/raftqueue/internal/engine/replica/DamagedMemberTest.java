@@ -1,6 +1,5 @@
 package io.raftqueue.internal.engine.replica;
 
-import io.raftqueue.simulation.TestFiles;
 import static io.raftqueue.internal.node.ClusterFixture.awaitVoters;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -12,12 +11,12 @@ import io.raftqueue.Tls;
 import io.raftqueue.Transport;
 import io.raftqueue.internal.node.ClusterFixture;
 import io.raftqueue.simulation.TestAuthority;
+import io.raftqueue.simulation.TestFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;

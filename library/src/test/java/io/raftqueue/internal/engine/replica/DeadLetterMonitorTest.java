@@ -1,7 +1,5 @@
 package io.raftqueue.internal.engine.replica;
 
-import io.raftqueue.internal.model.command.SampleStats;
-import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -13,16 +11,15 @@ import io.raftqueue.internal.engine.replica.status.DeadLetterMonitor;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.DeliveryCommand;
 import io.raftqueue.internal.model.command.MessageBody;
-import io.raftqueue.internal.model.command.QueueMetadata;
 import io.raftqueue.internal.model.command.ReplicatedQueueStats;
 import io.raftqueue.internal.model.command.Result;
-import io.raftqueue.internal.model.command.TopicStats;
+import io.raftqueue.internal.model.command.SampleStats;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -67,8 +64,9 @@ class DeadLetterMonitorTest {
     }
 
     private static ReplicatedQueueStats stats(int dead, long total) {
-        var deliveries = new ReplicatedQueueStats.Deliveries(0, 0, dead, 0, 0, 0, total, 0, false, 0, 0, 0, 0, false, false);
-return SampleStats.of("orders", 0, 0, 0, deliveries, ReplicatedQueueStats.Settings.INITIAL);
+        var deliveries =
+                new ReplicatedQueueStats.Deliveries(0, 0, dead, 0, 0, 0, total, 0, false, 0, 0, 0, 0, false, false);
+        return SampleStats.of("orders", 0, 0, 0, deliveries, ReplicatedQueueStats.Settings.INITIAL);
     }
 
     @Test

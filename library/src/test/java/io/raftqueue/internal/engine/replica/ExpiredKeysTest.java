@@ -47,7 +47,6 @@ class ExpiredKeysTest {
     }
 
     private void apply(Command command) {
-        assertThat(scenario.apply(command))
-                .isNotInstanceOf(Result.Refused.class);
+        assertThat(scenario.apply(command)).isNotInstanceOf(Result.Refused.class);
     }
 }

@@ -1,7 +1,5 @@
 package io.raftqueue.internal.engine.replica;
 
-import io.raftqueue.internal.model.command.SampleStats;
-import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -18,18 +16,17 @@ import io.raftqueue.internal.engine.replica.runtime.ReplicasFixture;
 import io.raftqueue.internal.engine.replica.status.FullQueueMonitor;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.MessageBody;
-import io.raftqueue.internal.model.command.QueueMetadata;
 import io.raftqueue.internal.model.command.ReplicatedQueueStats;
 import io.raftqueue.internal.model.command.Result;
+import io.raftqueue.internal.model.command.SampleStats;
 import io.raftqueue.internal.model.command.Setting;
-import io.raftqueue.internal.model.command.TopicStats;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -90,7 +87,7 @@ class FullQueueMonitorTest {
         Map<Setting, Long> settings = new java.util.EnumMap<>(ReplicatedQueueStats.Settings.INITIAL.values());
         settings.put(Setting.MAX_MESSAGES, 2L);
         var limited = new ReplicatedQueueStats.Settings(settings, null);
-return SampleStats.of("orders", ready, 9 * ready, rejected, ReplicatedQueueStats.Deliveries.NONE, limited);
+        return SampleStats.of("orders", ready, 9 * ready, rejected, ReplicatedQueueStats.Deliveries.NONE, limited);
     }
 
     @Test

@@ -45,8 +45,7 @@ class JobSimulationTest {
 
     @Test
     void prioritiesNamesLimitsAndMovesHoldUnderFaults() {
-        NodeCampaign campaign = NodeCampaign.run(
-                FIRST_SEED, SCHEDULES, this::schedule);
+        NodeCampaign campaign = NodeCampaign.run(FIRST_SEED, SCHEDULES, this::schedule);
         System.out.printf(
                 "with jobs: %s; %d moved, %d replaced, %d repeated, %d overtook others%n",
                 campaign.summary(), moved, replaced, repeated, overtaken);

@@ -109,15 +109,13 @@ class JoinScenariosTest {
                             "node02=" + cluster.raftAddress(2),
                             "node05=" + cluster.raftAddress(1),
                             "node06=" + cluster.raftAddress(3)));
-            await()
-                    .untilAsserted(() -> assertThat(
-                                    String.join("", waiting.status().notReady()))
-                            .contains(
-                                    "members(..) has node05 at " + cluster.raftAddress(1)
-                                            + ", but node01 is there, in cluster "
-                                            + foreign.status().clusterId().substring(0, 4),
-                                    "members(..) has node06 at " + cluster.raftAddress(3)
-                                            + ", but node03 is there: correct"));
+            await().untilAsserted(() -> assertThat(
+                            String.join("", waiting.status().notReady()))
+                    .contains(
+                            "members(..) has node05 at " + cluster.raftAddress(1)
+                                    + ", but node01 is there, in cluster "
+                                    + foreign.status().clusterId().substring(0, 4),
+                            "members(..) has node06 at " + cluster.raftAddress(3) + ", but node03 is there: correct"));
             assertThat(foreign.status().members()).hasSize(1);
         }
     }
@@ -167,12 +165,11 @@ class JoinScenariosTest {
                     .directory(directory.resolve("another"))
                     .join(cluster.raftAddress(1))
                     .start()) {
-                await()
-                        .until(() -> duplicate
-                                .status()
-                                .notReady()
-                                .toString()
-                                .contains("node02 is a member at " + cluster.raftAddress(2)));
+                await().until(() -> duplicate
+                        .status()
+                        .notReady()
+                        .toString()
+                        .contains("node02 is a member at " + cluster.raftAddress(2)));
                 assertThat(voters(first)).isEqualTo(2);
                 assertRejected(
                         Reason.CONFLICT,

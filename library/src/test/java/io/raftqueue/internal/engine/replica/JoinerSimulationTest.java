@@ -1,6 +1,5 @@
 package io.raftqueue.internal.engine.replica;
 
-import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -22,7 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.stream.LongStream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -41,6 +40,7 @@ class JoinerSimulationTest {
 
     @AutoClose
     private final SuppressedLogging silence = new SuppressedLogging();
+
     private final List<CompletableFuture<Result>> sends = new ArrayList<>();
     private final SplittableRandom random;
     private final NodeScenario scenario;

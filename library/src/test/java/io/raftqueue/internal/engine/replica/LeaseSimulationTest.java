@@ -26,8 +26,7 @@ class LeaseSimulationTest {
     @Test
     @Tag("gate")
     void leasesAreExclusiveAndNothingIsDuplicatedOrLost() {
-        NodeCampaign c =
-                NodeCampaign.run(FIRST_SEED, SCHEDULES, this::schedule);
+        NodeCampaign c = NodeCampaign.run(FIRST_SEED, SCHEDULES, this::schedule);
         System.out.println("with workers: " + c.summary() + "; " + tally);
         if (c.failure != null) {
             System.out.println(NodeCampaign.explain(c.failure, this::schedule));

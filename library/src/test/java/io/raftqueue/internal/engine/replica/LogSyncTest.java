@@ -88,9 +88,7 @@ class LogSyncTest {
     }
 
     private static void awaitBlocked(Thread thread) {
-        await()
-                .pollInterval(Duration.ofMillis(1))
-                .until(() -> thread.getState() == Thread.State.WAITING);
+        await().pollInterval(Duration.ofMillis(1)).until(() -> thread.getState() == Thread.State.WAITING);
     }
 
     /** The thread that writes a snapshot fsyncs the log too, if the state is ahead of the disk. */

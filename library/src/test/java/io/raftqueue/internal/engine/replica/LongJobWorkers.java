@@ -8,7 +8,6 @@ import io.raftqueue.internal.model.command.DeliveryCommand;
 import io.raftqueue.internal.model.command.DeliveryCommand.Delivery;
 import io.raftqueue.internal.model.command.DeliveryCommand.NackType;
 import io.raftqueue.internal.model.command.MessageBody;
-import io.raftqueue.internal.model.command.MessageCodec;
 import io.raftqueue.internal.model.command.OutcomeKind;
 import io.raftqueue.internal.model.command.OutcomeLookup;
 import io.raftqueue.internal.model.command.ReplicatedQueueStats;
@@ -28,13 +27,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 
 /**
  * Workers on the two subscribers of a topic, whose messages have groups and tenants. They lease batches and runs, report
  * progress, also with old receipts, postpone and cancel. The checks use only the committed commands and their results.
  */
-final class LongJobWorkers extends CommandWorkers implements  CommittedHistory.ApplyListener {
+final class LongJobWorkers extends CommandWorkers implements CommittedHistory.ApplyListener {
 
     private static final String TOPIC = "requests";
     private static final List<String> QUEUES = List.of("requests-a", "requests-b");
@@ -173,7 +171,9 @@ final class LongJobWorkers extends CommandWorkers implements  CommittedHistory.A
             job(command, cancelled.id() + cancelled.leasedId()).cancelled = true;
             note(seen, Event.REMOVED, cancelled.id() > 0);
         } else if (command instanceof Rewrite rewrite) {
-            note(seen, Event.REWRITTEN,
+            note(
+                    seen,
+                    Event.REWRITTEN,
                     rewrite.rewritten().stream()
                             .anyMatch(item -> item.content().equals(job(command, item.id()).progress)));
         } else if (command instanceof DeliveryCommand.SettleCommand settle
@@ -228,7 +228,9 @@ final class LongJobWorkers extends CommandWorkers implements  CommittedHistory.A
                     kind.isPending() || kind == OutcomeKind.UNKNOWN || kind == OutcomeKind.NOT_KEPT || kind == ending,
                     at.name + " reports " + outcome + " instead of " + ending);
             if (outcome.progressBody() > 0) {
-                require(readsCommittedBody(at, outcome.bodyQueue(), outcome.progressBody()), at.name + " cannot read " + outcome);
+                require(
+                        readsCommittedBody(at, outcome.bodyQueue(), outcome.progressBody()),
+                        at.name + " cannot read " + outcome);
             }
         });
     }

@@ -33,11 +33,10 @@ class MembershipScenariosTest {
     Path directory;
 
     private static void awaitSilent(RaftNode node, String id, Duration silence) {
-        await()
-                .until(() -> node.status().members().stream()
-                        .anyMatch(m -> m.id().equals(id)
-                                && m.lastContact() != null
-                                && m.lastContact().compareTo(silence) > 0));
+        await().until(() -> node.status().members().stream()
+                .anyMatch(m -> m.id().equals(id)
+                        && m.lastContact() != null
+                        && m.lastContact().compareTo(silence) > 0));
     }
 
     @Test
@@ -53,8 +52,7 @@ class MembershipScenariosTest {
             // Send the request to the node that is being removed.
             RaftNode removed = cluster.node(leader);
             removed.remove(removed.id(), false, TIMEOUT).join();
-            await()
-                    .until(() -> removed.status().notReady().toString().contains("removed from cluster"));
+            await().until(() -> removed.status().notReady().toString().contains("removed from cluster"));
             awaitVoters(via, 2);
             assertThatThrownBy(() -> removed.queue("orders", String.class).send("x"))
                     .isInstanceOf(NoLeaderException.class)
@@ -114,10 +112,8 @@ class MembershipScenariosTest {
             // Keep it down until the leader stops trying to notify it.
             await().pollDelay(Duration.ofMillis(2500)).until(() -> true);
             RaftNode restarted = cluster.start(dead);
-            await()
-                    .untilAsserted(
-                            () -> assertThat(restarted.status().notReady().toString())
-                                    .contains(restarted.id() + " was removed from cluster"));
+            await().untilAsserted(() -> assertThat(restarted.status().notReady().toString())
+                    .contains(restarted.id() + " was removed from cluster"));
             assertThat(voters(node)).isEqualTo(2);
         }
     }
@@ -179,10 +175,8 @@ class MembershipScenariosTest {
             awaitVoters(cluster.node(1), 3);
             cluster.stop(2);
             cluster.start(2, builder -> builder.raftAddress(cluster.raftAddress(4)));
-            await()
-                    .untilAsserted(() -> assertThat(cluster.node(3).status().members())
-                            .anyMatch(m ->
-                                    m.id().equals("node02") && m.raftAddress().equals(cluster.raftAddress(4))));
+            await().untilAsserted(() -> assertThat(cluster.node(3).status().members())
+                    .anyMatch(m -> m.id().equals("node02") && m.raftAddress().equals(cluster.raftAddress(4))));
             cluster.node(2).awaitReady(TIMEOUT);
             cluster.queue(2).send("from the new address");
             assertThat(cluster.queue(3).poll()).isEqualTo("from the new address");

@@ -57,9 +57,8 @@ class MovedMembersScenariosTest {
                     RaftNode second = startAt(cluster.raftAddress(one), cluster, other)) {
                 first.awaitReady(TIMEOUT);
                 second.awaitReady(TIMEOUT);
-                await()
-                        .until(() -> cluster.raftAddress(other).equals(recorded(second, first.id()))
-                                && cluster.raftAddress(one).equals(recorded(second, second.id())));
+                await().until(() -> cluster.raftAddress(other).equals(recorded(second, first.id()))
+                        && cluster.raftAddress(one).equals(recorded(second, second.id())));
                 cluster.kill(leader);
                 first.awaitReady(TIMEOUT);
                 assertThat(second.queue("orders", PayloadCodec.string()).poll()).isEqualTo("kept");
@@ -93,8 +92,7 @@ class MovedMembersScenariosTest {
 
     private static void awaitRecorded(ClusterFixture cluster, int... nodes) {
         for (int node : nodes) {
-            await()
-                    .until(() -> cluster.raftAddress(node).equals(recorded(cluster.node(1), ClusterFixture.id(node))));
+            await().until(() -> cluster.raftAddress(node).equals(recorded(cluster.node(1), ClusterFixture.id(node))));
         }
     }
 

@@ -82,7 +82,10 @@ final class NodeCampaign {
         return run(firstSeed, schedules, outcome -> !outcome.violations().isEmpty(), schedule);
     }
 
-    static NodeCampaign run(long firstSeed, int schedules, Predicate<NodeSchedule.Outcome> isFailure,
+    static NodeCampaign run(
+            long firstSeed,
+            int schedules,
+            Predicate<NodeSchedule.Outcome> isFailure,
             LongFunction<NodeSchedule> schedule) {
         NodeCampaign c = new NodeCampaign(firstSeed, schedules);
         c.run(1, isFailure, schedule);

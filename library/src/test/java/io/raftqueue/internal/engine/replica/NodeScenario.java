@@ -39,7 +39,7 @@ final class NodeScenario {
         this(new SimulatedNodes(1));
         nodes.logOptions = nodes.logOptions.withRetainedBytes(retainedBytes);
         nodes.bootstrap(voters);
-awaitLeader();
+        awaitLeader();
     }
 
     /** Starts no member. */

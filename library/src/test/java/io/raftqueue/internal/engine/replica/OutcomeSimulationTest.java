@@ -19,13 +19,12 @@ class OutcomeSimulationTest {
     @Test
     void noOutcomeIsWrongAndEveryWaiterEndsUnderFaults() {
         Set<OutcomeWorkers.Event> seen = ConcurrentHashMap.newKeySet();
-        NodeCampaign campaign = NodeCampaign.run(
-                FIRST_SEED, SCHEDULES, seed -> {
-                    var schedule = new NodeSchedule(seed, 3);
-                    schedule.settlesOneIn = 4;
-                    schedule.nodes.workers = new OutcomeWorkers(schedule.nodes, seen);
-                    return schedule;
-                });
+        NodeCampaign campaign = NodeCampaign.run(FIRST_SEED, SCHEDULES, seed -> {
+            var schedule = new NodeSchedule(seed, 3);
+            schedule.settlesOneIn = 4;
+            schedule.nodes.workers = new OutcomeWorkers(schedule.nodes, seen);
+            return schedule;
+        });
         System.out.println("with outcomes: " + campaign.summary());
         assertThat(campaign.failure).isNull();
         assertThat(seen).containsExactlyInAnyOrder(OutcomeWorkers.Event.values());
@@ -34,13 +33,12 @@ class OutcomeSimulationTest {
     @Test
     void progressIsFencedAndCancellingIsFinalUnderFaults() {
         Set<LongJobWorkers.Event> seen = ConcurrentHashMap.newKeySet();
-        NodeCampaign campaign = NodeCampaign.run(
-                FIRST_SEED, SCHEDULES, seed -> {
-                    var schedule = new NodeSchedule(seed, 3);
-                    schedule.settlesOneIn = 4;
-                    schedule.nodes.workers = new LongJobWorkers(schedule.nodes, seen);
-                    return schedule;
-                });
+        NodeCampaign campaign = NodeCampaign.run(FIRST_SEED, SCHEDULES, seed -> {
+            var schedule = new NodeSchedule(seed, 3);
+            schedule.settlesOneIn = 4;
+            schedule.nodes.workers = new LongJobWorkers(schedule.nodes, seen);
+            return schedule;
+        });
 
         assertThat(campaign.failure).isNull();
         assertThat(seen).containsExactlyInAnyOrder(LongJobWorkers.Event.values());

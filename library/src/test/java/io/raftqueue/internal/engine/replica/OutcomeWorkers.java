@@ -33,7 +33,7 @@ import java.util.concurrent.CompletableFuture;
  * results. Callers wait for outcomes on any member. It derives from the committed log how each message has ended, and checks
  * what each member reports and reads from its own log.
  */
-final class OutcomeWorkers extends CommandWorkers implements  CommittedHistory.ApplyListener {
+final class OutcomeWorkers extends CommandWorkers implements CommittedHistory.ApplyListener {
     private static final String QUEUE = "exports";
     private static final String DEAD = "exports-dead";
     private static final long KEEP_MILLIS = 30_000;
@@ -162,7 +162,9 @@ final class OutcomeWorkers extends CommandWorkers implements  CommittedHistory.A
                 endings.put(taken.firstId() + i, new Ending(OutcomeKind.TAKEN, null));
             }
         } else if (command instanceof Rewrite rewrite) {
-            note(seen, Event.REWRITTEN,
+            note(
+                    seen,
+                    Event.REWRITTEN,
                     rewrite.rewritten().stream()
                             .anyMatch(item -> endings.containsKey(item.id())
                                     && item.content()

@@ -36,10 +36,7 @@ class RedriveSimulationTest {
             return schedule;
         };
 
-        NodeCampaign campaign = NodeCampaign.run(
-                FIRST_SEED,
-                Math.max(1, SCHEDULES / share),
-                schedules);
+        NodeCampaign campaign = NodeCampaign.run(FIRST_SEED, Math.max(1, SCHEDULES / share), schedules);
 
         System.out.printf(
                 "with redrives, %s: %s; %s completed under faults, %s rewrites%n",

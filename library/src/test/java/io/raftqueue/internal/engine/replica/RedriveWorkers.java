@@ -34,7 +34,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -44,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  * the cleaner busy. {@link StateInvariants} checks each entry. This class checks that each message is acknowledged exactly
  * once in the end, that every member has its body, and that the cleaner frees the garbage and then stops.
  */
-final class RedriveWorkers extends CommandWorkers implements  CommittedHistory.ApplyListener {
+final class RedriveWorkers extends CommandWorkers implements CommittedHistory.ApplyListener {
     private static final String QUEUE = "orders";
     private static final String DEAD_LETTERS = "orders-dead";
     private static final long HOUR_MILLIS = 3_600_000;
@@ -134,8 +133,10 @@ final class RedriveWorkers extends CommandWorkers implements  CommittedHistory.A
             return;
         }
         int batches = sent.size() / shape.batchSize;
-        long sending = calls.stream().filter(call -> call.command() instanceof SendingCommand.SendEach).count();
-if (batches + sending < shape.batches) {
+        long sending = calls.stream()
+                .filter(call -> call.command() instanceof SendingCommand.SendEach)
+                .count();
+        if (batches + sending < shape.batches) {
             send(at);
         }
         while (!responses.isEmpty() && nodes.random.nextInt(4) > 0) {

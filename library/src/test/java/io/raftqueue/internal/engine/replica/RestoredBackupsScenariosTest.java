@@ -1,20 +1,17 @@
 package io.raftqueue.internal.engine.replica;
 
-import io.raftqueue.simulation.TestFiles;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.RaftQueue;
 import io.raftqueue.internal.engine.replica.offline.DataFiles;
 import io.raftqueue.internal.node.ClusterFixture;
-import java.io.IOException;
-import java.nio.file.Files;
+import io.raftqueue.simulation.TestFiles;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -137,12 +134,8 @@ class RestoredBackupsScenariosTest {
             DataFiles.delete(cluster.directory(follower));
             TestFiles.copy(backup(follower), cluster.directory(follower));
             cluster.start(follower);
-            await()
-                    .until(() -> cluster.node(follower)
-                            .status()
-                            .notReady()
-                            .toString()
-                            .contains("older copy"));
+            await().until(() ->
+                    cluster.node(follower).status().notReady().toString().contains("older copy"));
             assertThat(cluster.node(follower).status().notReady().toString())
                     .contains("stop it, and start it with an empty directory");
             cluster.queue(cluster.awaitLeader()).send("the others go on");

@@ -1,6 +1,5 @@
 package io.raftqueue.internal.engine.replica;
 
-import org.junit.jupiter.api.AutoClose;
 import static io.raftqueue.internal.node.ClusterFixture.awaitVoters;
 import static io.raftqueue.internal.node.ClusterFixture.id;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -12,7 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -53,9 +52,8 @@ class StaleCommandLineScenariosTest {
     }
 
     private static void awaitReason(RaftNode node, String... parts) {
-        await()
-                .untilAsserted(() ->
-                        assertThat(String.join("", node.status().notReady())).contains(parts));
+        await().untilAsserted(() ->
+                assertThat(String.join("", node.status().notReady())).contains(parts));
     }
 
     /** The cluster still contacts the node every second, so no new join request is needed. */

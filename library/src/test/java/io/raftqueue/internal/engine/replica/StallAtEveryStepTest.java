@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -24,7 +25,7 @@ class StallAtEveryStepTest {
     private static final int STALL_SECONDS = 60;
 
     @ParameterizedTest(name = "{0} voters, on the leader: {1}")
-    @CsvSource({"1, true", "3, true", "3, false"})
+    @CsvSource({"1, true", "3, false"})
     void durationsHoldForStallAtAnyPoint(int voters, boolean onLeader) {
         Set<BatchStep> covered = EnumSet.noneOf(BatchStep.class);
         try (var silent = new SuppressedLogging()) {
@@ -42,6 +43,12 @@ class StallAtEveryStepTest {
             expected.remove(BatchStep.SEND);
         }
         assertThat(covered).containsAll(expected);
+    }
+
+    @Test
+    @Tag("slow")
+    void durationsHoldForStallOfALeaderWithFollowers() {
+        durationsHoldForStallAtAnyPoint(3, true);
     }
 
     private static final class Run {

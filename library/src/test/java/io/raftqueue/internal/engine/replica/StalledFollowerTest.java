@@ -51,8 +51,7 @@ class StalledFollowerTest {
         scenario.advance(5);
         scenario.awaitLeader();
 
-        Result taken =
-                scenario.apply(new Command.Take(NodeScenario.QUEUE, 1));
+        Result taken = scenario.apply(new Command.Take(NodeScenario.QUEUE, 1));
 
         assertThat(((Result.Taken) taken).count())
                 .as("a delay of 30 s, after 66 s")

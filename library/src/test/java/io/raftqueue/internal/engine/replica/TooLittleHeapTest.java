@@ -1,6 +1,5 @@
 package io.raftqueue.internal.engine.replica;
 
-import io.raftqueue.TestNodes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -9,6 +8,7 @@ import io.raftqueue.NodeOptions;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.SendOptions;
+import io.raftqueue.TestNodes;
 import io.raftqueue.Transport;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.base.heap.HeapBudget;
@@ -94,10 +94,13 @@ class TooLittleHeapTest {
     }
 
     private RaftNode open(ManualClock clock) {
-        var options = TestNodes.options("node01",
+        var options = TestNodes.options(
+                "node01",
                 directory.resolve("data"),
                 new NodeOptions.Begin.Standalone(),
-                ReplicasFixture.freeAddresses(1).get(0), Duration.ofSeconds(100), true);
+                ReplicasFixture.freeAddresses(1).get(0),
+                Duration.ofSeconds(100),
+                true);
         var timing = new Timing(clock, Timing.DEFAULT.electionTimeout());
         var transport = new TransportChoice(Transport.DIRECT, null);
         return MemberNode.start(options, transport, timing, HeapBudget.ofThisProcess(), 0);

@@ -19,13 +19,12 @@ class TopicSimulationTest {
     @Test
     void noPublishIsPartialRepeatedOrReorderedUnderFaults() {
         Set<TopicWorkers.Event> seen = ConcurrentHashMap.newKeySet();
-        NodeCampaign campaign = NodeCampaign.run(
-                FIRST_SEED, SCHEDULES, seed -> {
-                    var schedule = new NodeSchedule(seed, 3);
-                    schedule.settlesOneIn = 8;
-                    schedule.nodes.workers = new TopicWorkers(schedule.nodes, seen);
-                    return schedule;
-                });
+        NodeCampaign campaign = NodeCampaign.run(FIRST_SEED, SCHEDULES, seed -> {
+            var schedule = new NodeSchedule(seed, 3);
+            schedule.settlesOneIn = 8;
+            schedule.nodes.workers = new TopicWorkers(schedule.nodes, seen);
+            return schedule;
+        });
         System.out.println("with topics: " + campaign.summary());
         assertThat(campaign.failure).isNull();
         assertThat(seen).containsExactlyInAnyOrder(TopicWorkers.Event.values());

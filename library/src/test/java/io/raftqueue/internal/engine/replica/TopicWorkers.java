@@ -5,12 +5,10 @@ import static io.raftqueue.internal.model.command.Subscriptions.subscriber;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.CommandBatch;
 import io.raftqueue.internal.model.command.MessageBody;
-import io.raftqueue.internal.model.command.MessageCodec;
 import io.raftqueue.internal.model.command.ReplicatedQueueStats;
 import io.raftqueue.internal.model.command.Result;
 import io.raftqueue.internal.model.command.SendingCommand;
 import io.raftqueue.internal.model.command.Setting;
-import io.raftqueue.internal.model.command.StoredMessage;
 import io.raftqueue.internal.model.command.StoredState;
 import io.raftqueue.internal.model.command.Subscribe;
 import io.raftqueue.internal.model.command.Subscriber;
@@ -25,13 +23,12 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 
 /**
  * Publishers that repeat their keyed batches on any member, subscribers that come and go, one that is often full, and one
  * that is stalled until the end. It derives from the committed log what each queue must deliver, and in which order.
  */
-final class TopicWorkers extends CommandWorkers implements  CommittedHistory.ApplyListener {
+final class TopicWorkers extends CommandWorkers implements CommittedHistory.ApplyListener {
     private static final String TOPIC = "events";
     private static final String SMALL = "events-small";
     private static final String STALLED = "events-stalled";

@@ -1,10 +1,9 @@
 package io.raftqueue.internal.engine.replica;
 
-import io.raftqueue.internal.engine.log.ClockCheckpoint;
-import io.raftqueue.NodeOptions.Begin;
-import io.raftqueue.internal.engine.replica.runtime.ReplicasFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.NodeOptions.Begin;
+import io.raftqueue.internal.engine.log.ClockCheckpoint;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.DeliveryCommand;
 import io.raftqueue.internal.model.command.MessageBody;
@@ -27,27 +26,26 @@ class WallClockScenariosTest {
 
     private static long send(NodeScenario scenario, long delaySeconds, long timeToLiveSeconds, String key) {
         Result sent = scenario.apply(new SendingCommand.SendEach(
-                        NodeScenario.QUEUE,
-                        List.of(new SendingCommand.OutgoingMessage(
-                                body(key),
-                                delaySeconds > 0 ? delaySeconds * 1_000 : -1,
-                                timeToLiveSeconds > 0 ? timeToLiveSeconds * 1_000 : -1))));
+                NodeScenario.QUEUE,
+                List.of(new SendingCommand.OutgoingMessage(
+                        body(key),
+                        delaySeconds > 0 ? delaySeconds * 1_000 : -1,
+                        timeToLiveSeconds > 0 ? timeToLiveSeconds * 1_000 : -1))));
         return ((Result.SentEach) sent).ids().get(0);
     }
 
     private static int taken(NodeScenario scenario) {
-        Result taken =
-                scenario.apply(new Command.Take(NodeScenario.QUEUE, 1));
+        Result taken = scenario.apply(new Command.Take(NodeScenario.QUEUE, 1));
         return ((Result.Taken) taken).count();
     }
 
     private static void restartAllAfter(NodeScenario scenario, int seconds) {
         List.copyOf(scenario.nodes.members).forEach(m -> scenario.nodes.crash(m, false));
-startAllAfter(scenario, seconds);
+        startAllAfter(scenario, seconds);
     }
 
     private static void startAllAfter(NodeScenario scenario, int seconds) {
-scenario.advance(seconds);
+        scenario.advance(seconds);
         List.copyOf(scenario.nodes.members).forEach(scenario.nodes::start);
         scenario.awaitLeader();
     }
@@ -202,9 +200,7 @@ scenario.advance(seconds);
         scenario.nodes.start(leader);
         scenario.awaitLeader();
 
-        assertThat(taken(scenario))
-                .as("a delay of 150 s, after 200 s")
-                .isEqualTo(1);
+        assertThat(taken(scenario)).as("a delay of 150 s, after 200 s").isEqualTo(1);
     }
 
     /** A pause may start after the Raft thread has sampled the clocks and before the tick that uses the sample. */
@@ -224,9 +220,7 @@ scenario.advance(seconds);
         }
         scenario.advance(2);
 
-        assertThat(taken(scenario))
-                .as("a delay of 30 s, after 63 s")
-                .isEqualTo(1);
+        assertThat(taken(scenario)).as("a delay of 30 s, after 63 s").isEqualTo(1);
     }
 
     private static void stallAndResume(NodeScenario scenario, int millis) {
@@ -239,7 +233,7 @@ scenario.advance(seconds);
      */
     @Test
     void nextLongStallExpiresNothingEarly() {
-NodeScenario scenario = new NodeScenario(1);
+        NodeScenario scenario = new NodeScenario(1);
         send(scenario, 0, 600, null);
         stallAndResume(scenario, 600);
         scenario.leader().wallClockOffset = 3_600_000;
@@ -249,9 +243,7 @@ NodeScenario scenario = new NodeScenario(1);
         stallAndResume(scenario, 5_000);
         scenario.advance(2);
 
-        assertThat(taken(scenario))
-                .as("a TTL of ten minutes, after 75 s")
-                .isEqualTo(1);
+        assertThat(taken(scenario)).as("a TTL of ten minutes, after 75 s").isEqualTo(1);
     }
 
     /**

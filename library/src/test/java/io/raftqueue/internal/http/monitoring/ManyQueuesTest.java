@@ -1,21 +1,18 @@
 package io.raftqueue.internal.http.monitoring;
 
-import io.raftqueue.simulation.Threads;
-import io.raftqueue.http.ServedNodeFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import com.sun.management.ThreadMXBean;
 import io.raftqueue.Metric;
 import io.raftqueue.QueueStats;
-import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.http.ServedNodeFixture;
 import io.raftqueue.internal.model.spi.InternalNode;
 import io.raftqueue.jmx.NodeBeans;
+import io.raftqueue.simulation.Threads;
 import java.lang.management.ManagementFactory;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -28,7 +25,6 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import javax.management.MBeanServer;
 import javax.management.ObjectName;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -40,7 +36,7 @@ class ManyQueuesTest extends ServedNodeFixture {
 
     @BeforeAll
     static void start() {
-                IntStream.range(0, QUEUES)
+        IntStream.range(0, QUEUES)
                 .mapToObj(i -> queue("tenant-" + i).sendAsync("a"))
                 .toList()
                 .forEach(CompletableFuture::join);
@@ -52,7 +48,7 @@ class ManyQueuesTest extends ServedNodeFixture {
 
     /** Returns the bytes that the task allocates once it has seen the queues. */
     private static long allocatedBy(Runnable task) {
-                task.run();
+        task.run();
         task.run();
         return Threads.allocatedBy(task);
     }

@@ -1,7 +1,6 @@
 package io.raftqueue.internal.http.sqs;
 
 import static io.raftqueue.http.RawHttp.assertStatus;
-import org.junit.jupiter.api.AutoClose;
 import static io.raftqueue.internal.http.sqs.SqsCluster.assertFails;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -30,7 +29,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -57,6 +56,7 @@ class SqsAccessTest {
 
     @AutoClose
     private static SqsCluster cluster;
+
     private static String address;
     private static SqsClient admin;
 
@@ -179,11 +179,13 @@ class SqsAccessTest {
         assertFails("RequestThrottled", slow::listQueues);
         // Celery exits if a receive gets a 403.
         String form = "Action=ReceiveMessage&QueueUrl=q";
-        assertStatus(503, RawHttp.once(
-                                address,
-                                "POST / HTTP/1.1",
-                                signed("slow", "/", form, Duration.ZERO, FORM),
-                                form.getBytes(UTF_8)));
+        assertStatus(
+                503,
+                RawHttp.once(
+                        address,
+                        "POST / HTTP/1.1",
+                        signed("slow", "/", form, Duration.ZERO, FORM),
+                        form.getBytes(UTF_8)));
     }
 
     private static String get(String target, List<String> headers) throws IOException {

@@ -1,6 +1,5 @@
 package io.raftqueue.internal.http.sqs;
 
-import io.raftqueue.internal.model.command.SampleStats;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.raftqueue.fuzz.FuzzTarget;
@@ -12,9 +11,7 @@ import io.raftqueue.internal.http.ResponseBuffer;
 import io.raftqueue.internal.http.auth.RequestHead;
 import io.raftqueue.internal.http.json.Json;
 import io.raftqueue.internal.model.command.MessageBody;
-import io.raftqueue.internal.model.command.QueueMetadata;
-import io.raftqueue.internal.model.command.ReplicatedQueueStats;
-import io.raftqueue.internal.model.command.TopicStats;
+import io.raftqueue.internal.model.command.SampleStats;
 import io.raftqueue.internal.model.spi.RawQueues.Received;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -166,8 +163,8 @@ public final class SqsFuzzTargets {
         Struct all = new Struct()
                 .with(Field.MESSAGE_ATTRIBUTE_NAMES, List.of("All"))
                 .with(Field.ATTRIBUTE_NAMES, List.of("All"));
-        Struct received =
-                new MessageDecoder(SampleStats.of("q", 0), () -> "r", all).decode(new Received(1, body, 1, 1, "receipt"));
+        Struct received = new MessageDecoder(SampleStats.of("q", 0), () -> "r", all)
+                .decode(new Received(1, body, 1, 1, "receipt"));
         check(
                 sent.checksums().required(Field.MD5_OF_MESSAGE_BODY).equals(received.text(Field.MD5_OF_BODY)),
                 "MD5 of the body");

@@ -1,6 +1,5 @@
 package io.raftqueue.internal.http.sqs;
 
-import org.junit.jupiter.api.AutoClose;
 import static io.raftqueue.internal.http.sqs.SqsCluster.assertFails;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -11,7 +10,7 @@ import io.raftqueue.codec.PayloadCodec;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -27,6 +26,7 @@ class SqsMoveTaskTest {
 
     @AutoClose
     private final SqsCluster cluster = new SqsCluster(1, null);
+
     private final SqsClient sqs = cluster.client(1);
 
     @BeforeEach

@@ -1,6 +1,5 @@
 package io.raftqueue.internal.http.sqs;
 
-import org.junit.jupiter.api.AutoClose;
 import static io.raftqueue.internal.http.sqs.SqsCluster.assertFails;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -21,7 +20,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -44,6 +43,7 @@ class SqsSdkTest {
 
     @AutoClose
     private static SqsCluster cluster;
+
     private static SqsClient sqs;
     private static RaftNode node;
 

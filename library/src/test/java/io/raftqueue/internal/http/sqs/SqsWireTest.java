@@ -1,7 +1,6 @@
 package io.raftqueue.internal.http.sqs;
 
 import static io.raftqueue.http.RawHttp.assertStatus;
-import org.junit.jupiter.api.AutoClose;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -25,7 +24,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import javax.xml.parsers.DocumentBuilderFactory;
 import javax.xml.xpath.XPathFactory;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -219,7 +218,9 @@ class SqsWireTest {
 
     @Test
     void unknownFieldsAreIgnored() throws IOException {
-        assertStatus(200, json("SendMessage", "{\"New\":[{\"MessageBody\":1}],\"DelaySeconds\":null,\"MessageBody\":\"a\"}"));
+        assertStatus(
+                200,
+                json("SendMessage", "{\"New\":[{\"MessageBody\":1}],\"DelaySeconds\":null,\"MessageBody\":\"a\"}"));
         assertStatus(200, query("Version=2012-11-05&New.1.A=b&Action=SendMessage&MessageBody=a"));
     }
 

@@ -12,7 +12,24 @@ public final class SampleStats {
         return of(name, depth, 0, 0, Deliveries.NONE, Settings.INITIAL);
     }
 
-    public static ReplicatedQueueStats of(String name, long depth, long bytes, long refused, Deliveries deliveries, Settings settings) {
-        return new ReplicatedQueueStats(name, 1, depth, bytes, 1, 1, 0, 0, 0, 0, refused, deliveries, settings, QueueMetadata.NONE, List.of(), TopicStats.NONE);
+    public static ReplicatedQueueStats of(
+            String name, long depth, long bytes, long refused, Deliveries deliveries, Settings settings) {
+        return new ReplicatedQueueStats(
+                name,
+                1,
+                depth,
+                bytes,
+                1,
+                1,
+                0,
+                0,
+                0,
+                0,
+                refused,
+                deliveries,
+                settings,
+                QueueMetadata.NONE,
+                List.of(),
+                TopicStats.NONE);
     }
 }

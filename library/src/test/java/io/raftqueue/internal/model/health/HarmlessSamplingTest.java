@@ -76,8 +76,7 @@ class HarmlessSamplingTest {
         }
         try (MemberNode node = start()) {
             damage("the payload");
-            await()
-                    .during(Duration.ofSeconds(2)) // the count runs every second
+            await().during(Duration.ofSeconds(2)) // the count runs every second
                     .until(() -> node.health().all().stream()
                             .anyMatch(issue -> Set.of("damaged-files", "failed").contains(issue.kind())));
             orders(node).send("it still runs");

@@ -1,10 +1,8 @@
 package io.raftqueue.internal.model.health;
 
-import io.raftqueue.simulation.Threads;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.sun.management.ThreadMXBean;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.SendOptions;
@@ -14,7 +12,7 @@ import io.raftqueue.internal.base.time.SkippingClock;
 import io.raftqueue.internal.member.MemberNode;
 import io.raftqueue.internal.model.spi.InternalNode;
 import io.raftqueue.internal.node.ClusterFixture;
-import java.lang.management.ManagementFactory;
+import io.raftqueue.simulation.Threads;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;

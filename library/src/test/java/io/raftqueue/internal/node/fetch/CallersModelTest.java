@@ -34,8 +34,18 @@ class CallersModelTest {
     }
 
     @Test
+    void theFirstSeedsPass() {
+        play(Math.min(SEEDS, 60));
+    }
+
+    @Test
+    @Tag("slow")
     void everyCallCompletesAndEveryMessageIsDeliveredOnce() {
-        for (int seed = FIRST; seed < FIRST + SEEDS; seed++) {
+        play(SEEDS);
+    }
+
+    private static void play(int seeds) {
+        for (int seed = FIRST; seed < FIRST + seeds; seed++) {
             try {
                 new CallersScenario(seed, false).play();
             } catch (RuntimeException | AssertionError e) {

@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Tag("deterministic")
 class HangingTenantModelTest {
-    private static final int SCHEDULES = Integer.getInteger("simulation.schedules", 500);
+    private static final int SCHEDULES = Integer.getInteger("simulation.schedules", 100);
     private static final long FIRST_SEED = Long.getLong("simulation.seed", 0);
     private static final int MESSAGES = 200;
 

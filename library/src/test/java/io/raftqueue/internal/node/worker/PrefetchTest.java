@@ -40,7 +40,7 @@ class PrefetchTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"2, 20, 200000", "20, 20, 60000", "2, 5000, 1560", "20, 5000, 1450"})
+    @CsvSource({"20, 20, 60000", "2, 5000, 1560", "20, 5000, 1450"})
     void handlersDoNotWaitForTheNetwork(int roundTripMillis, int handlingMicros, int minPerSecond) {
         queue.send(minPerSecond, 100);
         SimulatedWorker worker = worker(EIGHT, roundTripMillis, Duration.ofNanos(handlingMicros * 1_000L));
@@ -48,6 +48,12 @@ class PrefetchTest {
         assertThat(queue.elapsed()).isLessThan(SECOND);
         assertThat(worker.maxUnstarted).isLessThanOrEqualTo(8 + Prefetch.MAX_MESSAGES);
         assertThat(worker.released + worker.cancellations).isZero();
+    }
+
+    @Test
+    @Tag("slow")
+    void theQuickestHandlersDoNotWaitForAFastNetwork() {
+        handlersDoNotWaitForTheNetwork(2, 20, 200_000);
     }
 
     @Test

@@ -28,8 +28,18 @@ class WorkerModelTest {
     private static final long MILLISECOND = 1_000_000;
 
     @Test
+    void theFirstSeedsPass() {
+        play(Math.min(SEEDS, 100));
+    }
+
+    @Test
+    @Tag("slow")
     void everyMessageIsHandledAndEveryWorkerTerminates() {
-        for (int seed = FIRST; seed < FIRST + SEEDS; seed++) {
+        play(SEEDS);
+    }
+
+    private static void play(int seeds) {
+        for (int seed = FIRST; seed < FIRST + seeds; seed++) {
             try {
                 new Scenario(seed).play();
             } catch (RuntimeException | AssertionError e) {

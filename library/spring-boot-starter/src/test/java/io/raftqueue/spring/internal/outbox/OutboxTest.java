@@ -1,6 +1,5 @@
 package io.raftqueue.spring.internal.outbox;
 
-import io.raftqueue.simulation.Proxies;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -25,6 +24,7 @@ import io.raftqueue.codec.EncodedPayload;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.simulation.FreePorts;
+import io.raftqueue.simulation.Proxies;
 import io.raftqueue.spring.Applications;
 import io.raftqueue.spring.Applications.StarterOnly;
 import io.raftqueue.spring.QueueListener;
@@ -32,9 +32,7 @@ import io.raftqueue.spring.QueueTemplate;
 import io.raftqueue.spring.ReleasedStarterTest;
 import io.raftqueue.spring.internal.declaration.QueueConfigurer;
 import java.io.IOException;
-import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
-import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
 import java.sql.SQLException;

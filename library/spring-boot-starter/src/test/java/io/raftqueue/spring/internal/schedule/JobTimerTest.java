@@ -1,7 +1,5 @@
 package io.raftqueue.spring.internal.schedule;
 
-import io.raftqueue.simulation.Proxies;
-import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -14,15 +12,15 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.StaleDeliveryException;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.simulation.Proxies;
 import io.raftqueue.spring.Warnings;
-import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -97,13 +95,13 @@ class JobTimerTest {
     void instancesThatStartTogetherCreateOneTimer() throws Exception {
         var leased = new AtomicReference<Delivery<String>>();
         Object overtaken = Proxies.of(RaftQueue.class, (proxy, method, arguments) -> {
-                    Object result = method.invoke(timers, arguments);
-                    if (method.getName().equals("find") && result == null) {
-                        start("@daily");
-                        leased.set(leaseTimer());
-                    }
-                    return result;
-                });
+            Object result = method.invoke(timers, arguments);
+            if (method.getName().equals("find") && result == null) {
+                start("@daily");
+                leased.set(leaseTimer());
+            }
+            return result;
+        });
         var provider = Proxies.of(QueueProvider.class, (proxy, method, arguments) -> overtaken);
 
         new JobTimer(provider, job, new Schedule("@daily", "UTC"), () -> now, OWNER).renew();

@@ -1,6 +1,5 @@
 package io.raftqueue.spring.internal.schedule;
 
-import io.raftqueue.simulation.Proxies;
 import static io.raftqueue.spring.Applications.TEMPORARY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -18,6 +17,7 @@ import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.simulation.FreePorts;
+import io.raftqueue.simulation.Proxies;
 import io.raftqueue.spring.Applications;
 import io.raftqueue.spring.Applications.StarterOnly;
 import io.raftqueue.spring.QueueListener;
@@ -28,7 +28,6 @@ import io.raftqueue.spring.Warnings;
 import io.raftqueue.spring.WorkerOptionsCustomizer;
 import io.raftqueue.spring.internal.support.SetupException;
 import io.raftqueue.testing.TestClock;
-import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.Year;
@@ -184,16 +183,16 @@ class QueueScheduledTest {
         var options = new AtomicReference<WorkerOptions>();
         RaftNode node = applications.closeLater(RaftNode.temporary());
         QueueProvider recording = Proxies.of(QueueProvider.class, (provider, call, parameters) -> {
-                    Object result = call.invoke(node, parameters);
-                    return !(result instanceof RaftQueue<?> queue)
-                            ? result
-                            : Proxies.of(RaftQueue.class, (proxy, method, arguments) -> {
-                                        if (method.getName().equals("subscribe")) {
-                                            options.set((WorkerOptions) arguments[0]);
-                                        }
-                                        return method.invoke(queue, arguments);
-                                    });
-                });
+            Object result = call.invoke(node, parameters);
+            return !(result instanceof RaftQueue<?> queue)
+                    ? result
+                    : Proxies.of(RaftQueue.class, (proxy, method, arguments) -> {
+                        if (method.getName().equals("subscribe")) {
+                            options.set((WorkerOptions) arguments[0]);
+                        }
+                        return method.invoke(queue, arguments);
+                    });
+        });
         applications.start(
                 List.of(Plain.class, StarterOnly.class),
                 beans -> {

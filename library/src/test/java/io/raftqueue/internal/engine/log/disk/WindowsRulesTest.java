@@ -1,12 +1,12 @@
 package io.raftqueue.internal.engine.log.disk;
 
-import io.raftqueue.simulation.TestFiles;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.RaftQueue;
 import io.raftqueue.internal.base.access.AccessFile;
+import io.raftqueue.simulation.TestFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -16,7 +16,6 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -85,7 +84,9 @@ class WindowsRulesTest {
         try (NioDirectory disk = NioDirectory.open(real)) {
             assertThat(disk.list()).containsExactly("LOCK", "kept");
             disk.checkFilesInUse(name -> true);
-            assertThat(TestFiles.names(real)).as("only the holder of the lock deletes").contains("old");
+            assertThat(TestFiles.names(real))
+                    .as("only the holder of the lock deletes")
+                    .contains("old");
 
             assertThat(disk.lock("the test")).isNull();
             disk.sync();
@@ -201,7 +202,9 @@ class WindowsRulesTest {
         try (RaftQueue<String> queue =
                 RaftQueue.builder(String.class).directory(real).standalone().start()) {
             assertThat(List.of(queue.take(), queue.take(), queue.take())).containsExactly("a", "b", "c");
-            assertThat(TestFiles.names(real)).filteredOn(name -> name.contains(".snap")).hasSize(1);
+            assertThat(TestFiles.names(real))
+                    .filteredOn(name -> name.contains(".snap"))
+                    .hasSize(1);
         }
     }
 }

@@ -1,12 +1,12 @@
 package io.raftqueue.internal.engine.replica.runtime;
 
-import io.raftqueue.simulation.Threads;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.internal.engine.replica.CoreProbe;
 import io.raftqueue.internal.model.backend.OpenCall;
+import io.raftqueue.simulation.Threads;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

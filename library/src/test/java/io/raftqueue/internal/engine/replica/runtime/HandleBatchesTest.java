@@ -1,6 +1,5 @@
 package io.raftqueue.internal.engine.replica.runtime;
 
-import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -28,7 +27,7 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.jgroups.raft.RaftHandle;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -39,6 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 class HandleBatchesTest {
     @AutoClose
     private RaftNode node;
+
     private RaftQueue<String> queue;
     private RaftHandle handle;
 

@@ -1,6 +1,5 @@
 package io.raftqueue.internal.engine.replica.runtime;
 
-import io.raftqueue.simulation.Threads;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -8,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.Role;
 import io.raftqueue.internal.model.command.Command;
+import io.raftqueue.simulation.Threads;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

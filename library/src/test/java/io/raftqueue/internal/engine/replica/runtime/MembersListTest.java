@@ -1,7 +1,5 @@
 package io.raftqueue.internal.engine.replica.runtime;
 
-import io.raftqueue.simulation.TestFiles;
-import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -9,15 +7,14 @@ import io.raftqueue.MemberStatus;
 import io.raftqueue.RaftNode;
 import io.raftqueue.internal.engine.replica.LoggedLines;
 import io.raftqueue.internal.node.ClusterFixture;
-import java.io.IOException;
+import io.raftqueue.simulation.TestFiles;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.channels.ServerSocketChannel;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -58,9 +55,8 @@ class MembersListTest {
 
             for (int start = 0; start < 2; start++) {
                 RaftNode first = staging.start(1);
-                await()
-                        .untilAsserted(() -> assertThat(first.status().notReady())
-                                .anyMatch(reason -> reason.contains(production.raftAddress(3) + " (")));
+                await().untilAsserted(() -> assertThat(first.status().notReady())
+                        .anyMatch(reason -> reason.contains(production.raftAddress(3) + " (")));
                 staging.start(2).awaitReady(TIMEOUT);
                 first.awaitReady(TIMEOUT);
                 assertThat(addresses(first))
@@ -100,8 +96,7 @@ class MembersListTest {
 
             String remedy = "queue members remove node02";
             assertThat(log.drain()).singleElement().asString().contains("WARN", "node02, node03", remedy);
-            await()
-                    .untilAsserted(
+            await().untilAsserted(
                             () -> assertThat(node.status().notReady()).anyMatch(reason -> reason.contains(remedy)));
         }
     }

@@ -1,10 +1,9 @@
 package io.raftqueue.internal.engine.replica.runtime;
 
-import io.raftqueue.TestNodes;
 import io.raftqueue.NodeListener;
-import io.raftqueue.NodeOptions;
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.RaftNodeBuilder;
+import io.raftqueue.TestNodes;
 import io.raftqueue.internal.base.heap.HeapBudget;
 import io.raftqueue.internal.engine.replica.ReplicaFacade;
 import io.raftqueue.internal.model.command.Command;
@@ -59,10 +58,8 @@ public final class ReplicasFixture extends ClusterFixture {
     static RunningReplica start(
             String id, Path directory, Begin begin, String raftAddress, List<NodeListener> listeners, Timing timing) {
         return new RunningReplica(
-                TestNodes.options(id,
-                        directory,
-                        begin,
-                        raftAddress, Duration.ofSeconds(10), true).withListeners(listeners),
+                TestNodes.options(id, directory, begin, raftAddress, Duration.ofSeconds(10), true)
+                        .withListeners(listeners),
                 new TransportChoice(TestTransport.SELECTED, null),
                 timing,
                 HeapBudget.ofThisProcess(),

@@ -1,12 +1,10 @@
 package io.raftqueue.internal.engine.replica.status;
 
-import io.raftqueue.internal.model.command.SampleStats;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.engine.replica.status.QueueStatsTable.Changes;
-import io.raftqueue.internal.model.command.QueueMetadata;
 import io.raftqueue.internal.model.command.ReplicatedQueueStats;
-import io.raftqueue.internal.model.command.TopicStats;
+import io.raftqueue.internal.model.command.SampleStats;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;

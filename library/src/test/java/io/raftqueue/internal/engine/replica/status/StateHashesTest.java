@@ -1,10 +1,9 @@
 package io.raftqueue.internal.engine.replica.status;
 
-import io.raftqueue.simulation.Proxies;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.engine.queue.QueueState;
-import java.lang.reflect.Proxy;
+import io.raftqueue.simulation.Proxies;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -18,7 +17,9 @@ class StateHashesTest {
     private long clock;
 
     /** Only the state and the clock are used for a small state. */
-    private final StatusSource source = Proxies.of(StatusSource.class, (proxy, method, arguments) -> method.getName().equals("state") ? state : (Object) clock);
+    private final StatusSource source = Proxies.of(
+            StatusSource.class,
+            (proxy, method, arguments) -> method.getName().equals("state") ? state : (Object) clock);
 
     @Test
     void stallDuringAHashDoesNotPostponeTheNextForLong() {
