@@ -3,15 +3,13 @@ package io.raftqueue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.io.IOException;
+import io.raftqueue.simulation.TestFiles;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -27,6 +25,7 @@ class DeletedFilesTest {
     @TempDir
     Path directory;
 
+    @AutoClose
     private RaftQueue<String> queue;
 
     @BeforeEach
@@ -44,17 +43,6 @@ class DeletedFilesTest {
         queue.send("before");
     }
 
-    @AfterEach
-    void close() {
-        queue.close();
-    }
-
-    private List<Path> files(String suffix) throws IOException {
-        try (Stream<Path> all = Files.list(directory)) {
-            return all.filter(file -> file.toString().endsWith(suffix)).sorted().toList();
-        }
-    }
-
     private void assertNodeFails() throws Exception {
         assertThat(failure.get(60, TimeUnit.SECONDS)).hasMessageContaining("another program has deleted or replaced");
         assertThat(queue.node().status().ready()).isFalse();
@@ -64,7 +52,7 @@ class DeletedFilesTest {
     @Test
     @Tag("gate")
     void emptiedDirectoryFailsTheNode() throws Exception {
-        for (Path file : files("")) {
+        for (Path file : TestFiles.list(directory, "")) {
             if (!file.toString().endsWith(".tmp")) { // the node may be about to rename it
                 Files.deleteIfExists(file);
             }
@@ -75,7 +63,7 @@ class DeletedFilesTest {
 
     @Test
     void segmentThatIsReplacedByItsCopyFailsTheNode() throws Exception {
-        Path segment = files(".seg").get(0);
+        Path segment = TestFiles.list(directory, ".seg").get(0);
         Files.move(Files.copy(segment, directory.resolve("copy")), segment, StandardCopyOption.ATOMIC_MOVE);
 
         assertNodeFails();

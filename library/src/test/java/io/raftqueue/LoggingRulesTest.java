@@ -2,13 +2,13 @@ package io.raftqueue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.simulation.TestFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -20,12 +20,10 @@ class LoggingRulesTest {
         Pattern pattern = Pattern.compile(regex);
         List<String> found = new ArrayList<>();
         for (String root : List.of("src/main/java", "spring-boot-starter/src/main/java")) {
-            try (Stream<Path> files = Files.walk(Path.of(root))) {
-                for (Path file : files.filter(Files::isRegularFile).toList()) {
-                    pattern.matcher(Files.readString(file))
-                            .results()
-                            .forEach(match -> found.add(file.getFileName() + " " + match.group(1)));
-                }
+            for (Path file : TestFiles.below(Path.of(root), "")) {
+                pattern.matcher(Files.readString(file))
+                        .results()
+                        .forEach(match -> found.add(file.getFileName() + " " + match.group(1)));
             }
         }
         return found;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftqueue.NodeDirectory.Contents;
 import io.raftqueue.NodeDirectory.Stored;
+import io.raftqueue.simulation.TestFiles;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.charset.StandardCharsets;
@@ -13,7 +14,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -93,14 +93,12 @@ class NodeDirectoryTest {
 
     /** Corrupts this text in the log. */
     private void corrupt(String text) throws IOException {
-        try (Stream<Path> files = Files.list(directory)) {
-            for (Path file : files.filter(f -> f.toString().endsWith(".seg")).toList()) {
-                int at = new String(Files.readAllBytes(file), StandardCharsets.ISO_8859_1).indexOf(text);
-                if (at >= 0) {
-                    try (var log = new RandomAccessFile(file.toFile(), "rw")) {
-                        log.seek(at);
-                        log.write('X');
-                    }
+        for (Path file : TestFiles.list(directory, ".seg")) {
+            int at = new String(Files.readAllBytes(file), StandardCharsets.ISO_8859_1).indexOf(text);
+            if (at >= 0) {
+                try (var log = new RandomAccessFile(file.toFile(), "rw")) {
+                    log.seek(at);
+                    log.write('X');
                 }
             }
         }

@@ -12,7 +12,7 @@ import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.Iterator;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,16 +23,12 @@ class StandalonePortTest {
     @TempDir
     Path directory;
 
+    @AutoClose
     private ServerSocket taken;
 
     @BeforeEach
     void takePort() throws IOException {
         taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-    }
-
-    @AfterEach
-    void releasePort() throws IOException {
-        taken.close();
     }
 
     private RaftNodeBuilder standalone(Transport transport) {

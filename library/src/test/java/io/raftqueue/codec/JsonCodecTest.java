@@ -3,9 +3,6 @@ package io.raftqueue.codec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
 import com.fasterxml.jackson.annotation.JacksonInject;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
@@ -19,6 +16,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import com.fasterxml.jackson.databind.jsontype.NamedType;
 import io.raftqueue.internal.base.codec.ReadCorrections;
+import io.raftqueue.internal.engine.replica.LoggedLines;
 import java.math.BigInteger;
 import java.net.URL;
 import java.net.URLClassLoader;
@@ -32,11 +30,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.slf4j.LoggerFactory;
 
 /** Realistic payloads: subclasses, generic types, times, long strings, and classes that cannot be deserialized. */
 @Tag("deterministic")
@@ -107,7 +103,8 @@ class JsonCodecTest {
         }
     }
 
-    private final ListAppender<ILoggingEvent> log = new ListAppender<>();
+    @AutoClose
+    private final LoggedLines log = new LoggedLines(JsonCodec.class);
 
     @JsonDeserialize(using = OnlySent.Nobody.class)
     record OnlySent(String id) {
@@ -117,23 +114,6 @@ class JsonCodecTest {
                 throw new AssertionError("nobody reads it yet");
             }
         }
-    }
-
-    private final Logger logger = (Logger) LoggerFactory.getLogger(JsonCodec.class);
-
-    @BeforeEach
-    void listen() {
-        log.start();
-        logger.addAppender(log);
-    }
-
-    @AfterEach
-    void stopListening() {
-        logger.detachAppender(log);
-    }
-
-    private List<String> logged() {
-        return log.list.stream().map(ILoggingEvent::getFormattedMessage).toList();
     }
 
     private static <T> String json(PayloadCodec<T> codec, T value) throws Exception {
@@ -148,7 +128,7 @@ class JsonCodecTest {
     @Test
     void allPropertiesOfTheRuntimeClassAreSent() throws Exception {
         assertThat(json(JsonCodec.of(Order.class), new Express())).isEqualTo("{\"id\":\"A-1\",\"hours\":24}");
-        assertThat(logged()).singleElement().asString().contains("Express", "hours is lost");
+        assertThat(log.messages()).singleElement().asString().contains("Express", "hours is lost");
         assertThat(json(JsonCodec.of(Event.class), new Placed("A-1", 990))).contains("\"cents\":990");
         assertThat(roundTrip(JsonCodec.of(Shape.class), new Circle(3))).isEqualTo(new Circle(3));
     }
@@ -158,8 +138,8 @@ class JsonCodecTest {
         JsonCodec<DataClass> codec = JsonCodec.of(DataClass.class);
         assertThat(json(codec, new DataClass("A-1", 0))).isEqualTo("{\"id\":\"A-1\"}");
         json(codec, new DataClass("A-2", 0));
-        assertThat(logged()).hasSize(1);
-        assertThat(logged().get(0)).contains("DataClass are sent, but a queue of", "cannot read them back: ");
+        assertThat(log.messages()).hasSize(1);
+        assertThat(log.messages().get(0)).contains("DataClass are sent, but a queue of", "cannot read them back: ");
     }
 
     @Test
@@ -173,11 +153,11 @@ class JsonCodecTest {
         JsonCodec<Order> strict = JsonCodec.of(Order.class, new ObjectMapper());
         assertThat(roundTrip(strict, new Express()).id).isEqualTo("A-1");
         assertThat(json(JsonCodec.of(Order.class), new Broken())).isEqualTo("{\"id\":\"A-1\"}");
-        assertThat(logged())
+        assertThat(log.messages())
                 .hasSize(4)
                 .filteredOn(line -> line.contains("with the properties of"))
                 .hasSize(2);
-        assertThat(logged().get(1)).contains("hours is lost");
+        assertThat(log.messages().get(1)).contains("hours is lost");
     }
 
     private static String decodeText(String text, String contentType) throws Exception {
@@ -215,17 +195,17 @@ class JsonCodecTest {
             account.orders = new ArrayList<>(Collections.nCopies(i / 100, new Order()));
             json(codec, account);
         }
-        assertThat(logged()).isEmpty();
+        assertThat(log.messages()).isEmpty();
         account.isActive = false;
         json(codec, account);
-        assertThat(logged()).singleElement().asString().contains("isActive changes");
+        assertThat(log.messages()).singleElement().asString().contains("isActive changes");
         account.orders.set(1, new Express());
         json(codec, account);
-        assertThat(logged()).hasSize(2).last().asString().contains("orders[].hours is lost");
+        assertThat(log.messages()).hasSize(2).last().asString().contains("orders[].hours is lost");
         for (int i = 0; i < 300; i++) {
             json(codec, account);
         }
-        assertThat(logged()).hasSize(2);
+        assertThat(log.messages()).hasSize(2);
     }
 
     @Test
@@ -239,12 +219,12 @@ class JsonCodecTest {
         }
         account.isActive = false;
         json(codec, account);
-        assertThat(logged()).singleElement().asString().contains("isActive changes");
+        assertThat(log.messages()).singleElement().asString().contains("isActive changes");
         account.orders = List.of(new Express());
         for (int i = 0; i < 31; i++) {
             json(codec, account);
         }
-        assertThat(logged()).hasSize(2).last().asString().contains("orders[].hours is lost");
+        assertThat(log.messages()).hasSize(2).last().asString().contains("orders[].hours is lost");
     }
 
     record Counted(int number, boolean constant, Map<String, String> labels) {

@@ -19,7 +19,7 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
@@ -27,7 +27,9 @@ import org.junit.jupiter.api.Test;
 class JsonResultsTest {
     private static final Invoice INVOICE = new Invoice("A-1", 990);
 
+    @AutoClose
     private static RaftNode node;
+
     private static RaftQueue<String> jobs;
 
     record Invoice(String orderId, int totalCents) {}
@@ -55,11 +57,6 @@ class JsonResultsTest {
                 .setVisibility(PropertyAccessor.FIELD, Visibility.NON_PRIVATE);
         jobs = node.queue("jobs", JsonCodec.of(String.class, mapper));
         jobs.changeSettings(Map.of("keepOutcomes", "1h"));
-    }
-
-    @AfterAll
-    static void stop() {
-        node.close();
     }
 
     private static MessageOutcome finishWith(Object result) throws InterruptedException {

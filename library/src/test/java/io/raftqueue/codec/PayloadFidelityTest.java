@@ -5,9 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
@@ -17,6 +14,7 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.PayloadSamples.Fate;
 import io.raftqueue.codec.PayloadSamples.Sample;
+import io.raftqueue.internal.engine.replica.LoggedLines;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,27 +26,27 @@ import java.util.TimeZone;
 import java.util.UUID;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.slf4j.LoggerFactory;
 
 /** Every sample arrives equal, or its sender is told what will differ. */
 @Isolated("changes the default time zone")
 class PayloadFidelityTest {
+    @AutoClose
     private static RaftNode node;
 
     private final TimeZone originalZone = TimeZone.getDefault();
     private final ClassLoader originalLoader = Thread.currentThread().getContextClassLoader();
-    private final Logger logger = (Logger) LoggerFactory.getLogger(JsonCodec.class);
-    private final ListAppender<ILoggingEvent> log = new ListAppender<>();
+
+    @AutoClose
+    private final LoggedLines log = new LoggedLines(JsonCodec.class);
 
     enum Route {
         PAYLOAD,
@@ -61,20 +59,8 @@ class PayloadFidelityTest {
         node = RaftNode.temporary();
     }
 
-    @AfterAll
-    static void stop() {
-        node.close();
-    }
-
-    @BeforeEach
-    void listen() {
-        log.start();
-        logger.addAppender(log);
-    }
-
     @AfterEach
     void restore() {
-        logger.detachAppender(log);
         Thread.currentThread().setContextClassLoader(originalLoader);
         TimeZone.setDefault(originalZone);
     }
@@ -121,7 +107,7 @@ class PayloadFidelityTest {
         assertAll(PayloadSamples.all().stream().map(sample -> () -> {
             var type = (Class<Object>) (route == Route.PAYLOAD ? sample.value().getClass() : String.class);
             RaftQueue<Object> queue = node.queue(name, ownMapper ? JsonCodec.of(type, mapper) : JsonCodec.of(type));
-            log.list.clear();
+            log.drain();
             if (sample.fate() == Fate.REFUSED) {
                 assertThatThrownBy(() -> send(queue, route, sample.value()))
                         .isInstanceOf(CodecException.class)
@@ -130,8 +116,7 @@ class PayloadFidelityTest {
                 return;
             }
             Supplier<?> receive = send(queue, route, sample.value());
-            List<String> warnings =
-                    log.list.stream().map(ILoggingEvent::getFormattedMessage).toList();
+            List<String> warnings = log.messages();
             assertFate(sample, receive);
             if (sample.fate() == Fate.EQUAL) {
                 assertThat(warnings).as(sample.name()).isEmpty();
@@ -205,11 +190,10 @@ class PayloadFidelityTest {
         useNewCodecs();
         var page = new Page<>(List.of(5L, Path.of("/var"), new PayloadSamples.Mail()));
         JsonCodec.of(Object.class).encode(Map.of("page", page));
-        assertThat(log.list).isEmpty();
+        assertThat(log.messages()).isEmpty();
         JsonCodec.of(Object.class).encode(new Page<>(List.of(new PayloadSamples.Anything(5L))));
         JsonCodec.of(Page.class).encode(page);
-        assertThat(log.list)
-                .map(ILoggingEvent::getFormattedMessage)
+        assertThat(log.messages())
                 .satisfiesExactly(
                         result -> assertThat(result).contains("content[].content arrives as java.lang.Integer"),
                         raw -> assertThat(raw).contains("content[] arrives as java.util.LinkedHashMap"));

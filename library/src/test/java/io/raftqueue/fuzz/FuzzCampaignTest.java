@@ -3,6 +3,7 @@ package io.raftqueue.fuzz;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.simulation.ChildJvm;
+import io.raftqueue.simulation.TestFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -140,14 +141,12 @@ class FuzzCampaignTest {
 
     private static List<Path> keepFindings(String name, Path directory) throws IOException {
         List<Path> kept = new ArrayList<>();
-        try (Stream<Path> files = Files.list(directory)) {
-            for (Path file : files.toList()) {
-                if (file.getFileName().toString().matches("(crash|timeout|oom)-.*")) {
-                    Path target = FINDINGS.resolve(name).resolve(file.getFileName());
-                    Files.createDirectories(target.getParent());
-                    Files.copy(file, target, StandardCopyOption.REPLACE_EXISTING);
-                    kept.add(target);
-                }
+        for (Path file : TestFiles.list(directory)) {
+            if (file.getFileName().toString().matches("(crash|timeout|oom)-.*")) {
+                Path target = FINDINGS.resolve(name).resolve(file.getFileName());
+                Files.createDirectories(target.getParent());
+                Files.copy(file, target, StandardCopyOption.REPLACE_EXISTING);
+                kept.add(target);
             }
         }
         return kept;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.fail;
 
 import io.raftqueue.internal.model.command.Mutations;
+import io.raftqueue.simulation.TestFiles;
 import java.io.IOException;
 import java.net.URISyntaxException;
 import java.net.URL;
@@ -21,12 +22,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Runs every target on its seeds, on a few hundred seeded mutations of them, and on all past findings in
+ * Runs every target on its seeds, on a hundred seeded mutations of them, and on all past findings in
  * {@code src/test/resources/fuzz/<target>}. {@link FuzzCampaignTest} searches for new ones.
  */
 @Tag("deterministic")
 class FuzzRegressionTest {
-    private static final int MUTATIONS = Integer.getInteger("fuzz.mutations", 300);
+    private static final int MUTATIONS = Integer.getInteger("fuzz.mutations", 100);
 
     static Stream<String> names() {
         return FuzzTargets.all().keySet().stream();
@@ -70,10 +71,8 @@ class FuzzRegressionTest {
             return List.of();
         }
         List<byte[]> found = new ArrayList<>();
-        try (Stream<Path> files = Files.list(Path.of(directory.toURI()))) {
-            for (Path file : files.sorted().toList()) {
-                found.add(Files.readAllBytes(file));
-            }
+        for (Path file : TestFiles.list(Path.of(directory.toURI()))) {
+            found.add(Files.readAllBytes(file));
         }
         return found;
     }

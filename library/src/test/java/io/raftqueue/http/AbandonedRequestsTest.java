@@ -13,8 +13,8 @@ import io.raftqueue.internal.http.server.Limits;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.node.InMemoryReplica;
 import io.raftqueue.internal.node.SingleNodeFixture;
+import io.raftqueue.simulation.Proxies;
 import java.io.IOException;
-import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.time.Instant;
@@ -67,15 +67,11 @@ class AbandonedRequestsTest {
         Class<?> type = node.getClass();
         return (RaftNode) Proxy.newProxyInstance(
                 type.getClassLoader(), type.getInterfaces(), (proxy, method, arguments) -> {
-                    try {
-                        Object result = method.invoke(node, arguments);
-                        if (result instanceof RaftQueue<?> handle) {
-                            handles.add(handle);
-                        }
-                        return result;
-                    } catch (InvocationTargetException e) {
-                        throw e.getCause();
+                    Object result = Proxies.forward(node, method, arguments);
+                    if (result instanceof RaftQueue<?> handle) {
+                        handles.add(handle);
                     }
+                    return result;
                 });
     }
 

@@ -7,6 +7,7 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.engine.log.BackupReader;
+import io.raftqueue.simulation.Resources;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -17,24 +18,21 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Streams a backup that is larger than the socket buffers between server and client. */
 @Timeout(60)
 class BackupRouteTest {
-    private final RaftNode node = RaftNode.temporary();
-    private final HttpAdapter http = serve(node).start();
+    @AutoClose
+    private final Resources resources = new Resources();
+
+    private final RaftNode node = resources.add(RaftNode.temporary());
+    private final HttpAdapter http = resources.add(serve(node).start());
 
     HttpAdapterBuilder serve(RaftNode node) {
         return HttpAdapter.builder(node).address("localhost:0");
-    }
-
-    @AfterEach
-    void close() {
-        http.close();
-        node.close();
     }
 
     private void send(int count) throws InterruptedException {

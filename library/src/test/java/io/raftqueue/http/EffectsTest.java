@@ -13,15 +13,12 @@ import io.raftqueue.MessageTooLargeException;
 import io.raftqueue.QueueFullException;
 import io.raftqueue.QueueProvider;
 import io.raftqueue.QueueStats;
-import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
-import io.raftqueue.RaftQueueClient;
 import io.raftqueue.RedriveOptions;
 import io.raftqueue.SendOptions;
 import io.raftqueue.SendResult;
 import io.raftqueue.Settlement;
 import io.raftqueue.Subscription;
-import io.raftqueue.TestNodes;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.engine.replica.LoggedLines;
 import io.raftqueue.internal.http.json.SendOption;
@@ -43,7 +40,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
@@ -58,14 +55,12 @@ import org.junit.jupiter.params.provider.CsvSource;
  * the web UI show the header of the HTTP API, which their own tests cover.
  */
 @Tag("gate")
-class EffectsTest {
+class EffectsTest extends ServedNodeFixture {
     private static final Duration HOUR = Duration.ofHours(1);
     private static final SendOptions NONE = SendOptions.none();
     private static final AtomicInteger NAMES = new AtomicInteger();
 
-    private static RaftNode node;
-    private static HttpAdapter http;
-    private static RaftQueueClient client;
+    @AutoClose
     private static LoggedLines log;
 
     private enum Kind {
@@ -270,21 +265,9 @@ class EffectsTest {
                     "name node builder connect close awaitReady withTimeout pipelined asBlockingQueue deadLetters");
 
     @BeforeAll
-    static void start() throws InterruptedException {
-        node = TestNodes.temporary();
-        node.awaitReady(HOUR);
-        http = HttpAdapter.builder(node).address("localhost:0").start();
-        client = RaftQueueClient.builder().to(http.address()).open();
+    static void start() {
         log = new LoggedLines("io.raftqueue.internal.node");
         local("failed").send("creates it");
-    }
-
-    @AfterAll
-    static void stop() {
-        log.close();
-        client.close();
-        http.close();
-        node.close();
     }
 
     @Test

@@ -11,13 +11,15 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** A longer time to live reaches the waiting messages only on request. */
 class ExtendTimeToLiveTest {
+    @AutoClose
     private final SingleNodeFixture fixture = new SingleNodeFixture();
+
     private final RaftQueue<String> queue = fixture.node.queue("q", PayloadCodec.string());
 
     @BeforeEach
@@ -26,11 +28,6 @@ class ExtendTimeToLiveTest {
         queue.send("own", SendOptions.none().timeToLive(Duration.ofHours(1)));
         queue.send("first");
         queue.send("second");
-    }
-
-    @AfterEach
-    void stop() {
-        fixture.close();
     }
 
     private String pollAfterHours(int hours) {

@@ -1,13 +1,11 @@
 package io.raftqueue.http;
 
+import static io.raftqueue.http.RawHttp.assertStatus;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
-import io.raftqueue.TestNodes;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.base.access.AccessFile;
 import io.raftqueue.internal.model.command.CommandCodec;
@@ -24,8 +22,6 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
@@ -36,26 +32,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** Priorities, names, times, delivery limits and dead-letter queues over HTTP, on a real node. */
 @Timeout(120)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-class JobRoutesTest {
-    private static RaftNode node;
-    private static HttpAdapter http;
-
-    private final String name = "q" + UUID.randomUUID();
-    private final String path = "/queues/" + name;
+class JobRoutesTest extends ServedNodeFixture {
     private final RaftQueue<String> queue = node.queue(name, PayloadCodec.string());
-
-    @BeforeAll
-    static void start() throws InterruptedException {
-        node = TestNodes.temporary();
-        node.awaitReady(Duration.ofSeconds(30));
-        http = HttpAdapter.builder(node).address("localhost:0").start();
-    }
-
-    @AfterAll
-    static void stop() {
-        http.close();
-        node.close();
-    }
 
     /** In the body, an apostrophe stands for a quotation mark. */
     private static RawHttp.RawResponse request(HttpAdapter to, String line, String body, String... headers)
@@ -65,16 +43,6 @@ class JobRoutesTest {
                 line + " HTTP/1.1",
                 List.of(headers),
                 body.replace('\'', '"').getBytes(StandardCharsets.UTF_8));
-    }
-
-    private static RawHttp.RawResponse request(String line, String body, String... headers) throws IOException {
-        return request(http, line, body, headers);
-    }
-
-    private static JsonNode json(String line, String body) throws IOException {
-        RawHttp.RawResponse response = request(line, body);
-        assertThat(response.status()).as(response.text()).isBetween(200, 204);
-        return new ObjectMapper().readTree(response.body());
     }
 
     private static String text(RawHttp.RawResponse response) {
@@ -93,7 +61,7 @@ class JobRoutesTest {
     }
 
     private static void assertRefused(RawHttp.RawResponse response, String cause) {
-        assertThat(response.status()).as(response.text()).isEqualTo(400);
+        assertStatus(400, response);
         assertThat(response.text()).contains(cause);
     }
 
@@ -136,10 +104,8 @@ class JobRoutesTest {
         String cancel = "POST " + path + "/messages:cancel" + named;
         assertThat(text(request(cancel, ""))).isEqualTo("{'cancelled':true,'id':'3','leasedId':'1'}");
         assertThat(text(request(cancel, ""))).isEqualTo("{'cancelled':false,'leasedId':'1'}");
-        assertThat(request("GET " + path + "/messages:find?name=other", "").status())
-                .isEqualTo(404);
-        assertThat(request("POST /queues/absent/messages:cancel?name=a", "").status())
-                .isEqualTo(404);
+        assertStatus(404, request("GET " + path + "/messages:find?name=other", ""));
+        assertStatus(404, request("POST /queues/absent/messages:cancel?name=a", ""));
         assertRefused(request("POST " + path + "/messages:cancel", ""), "name is missing");
         assertRefused(request("POST " + path + "/messages:cancel?name=", ""), "name");
         assertRefused(request("GET " + path + "/messages:find?name=", ""), "name");
@@ -225,7 +191,7 @@ class JobRoutesTest {
     void aDuplicateIsReportedInAHeader() throws IOException {
         assertThat(send("", "a", "Idempotency-Key: k").header("Send-Status")).isEqualTo("stored");
         RawHttp.RawResponse again = send("", "a", "Idempotency-Key: k");
-        assertThat(again.status()).isEqualTo(201);
+        assertStatus(201, again);
         assertThat(text(again)).isEqualTo("{'id':'1'}");
         assertThat(again.header("Send-Status")).isEqualTo("duplicate");
 
@@ -255,8 +221,7 @@ class JobRoutesTest {
                                 adapter, "POST /queues/q/messages:batch", "{'messages':[{'payload':1,'key':'b'}]}")))
                         .isEqualTo("{'ids':['2']}");
             }
-            assertThat(request(adapter, "POST /queues/q/messages?name=a", "a").status())
-                    .isEqualTo(503);
+            assertStatus(503, request(adapter, "POST /queues/q/messages?name=a", "a"));
         }
     }
 
@@ -293,17 +258,11 @@ class JobRoutesTest {
         String other = "{'queue':'" + name + "-2','payload':2}";
         try (HttpAdapter guarded =
                 HttpAdapter.builder(node).address("localhost:0").access(file).start()) {
-            assertThat(request(guarded, "POST /messages", "{'sends':[" + own + "," + other + "]}", token)
-                            .status())
-                    .isEqualTo(403);
-            assertThat(request(guarded, "POST /messages", "{'sends':[" + own + "]}", token)
-                            .status())
-                    .isEqualTo(201);
+            assertStatus(403, request(guarded, "POST /messages", "{'sends':[" + own + "," + other + "]}", token));
+            assertStatus(201, request(guarded, "POST /messages", "{'sends':[" + own + "]}", token));
         }
         json("PUT " + path + "-2", "{'maxMessages':1}");
-        assertThat(request("POST /messages", "{'sends':[" + own + "," + other + "," + other + "]}")
-                        .status())
-                .isEqualTo(429);
+        assertStatus(429, request("POST /messages", "{'sends':[" + own + "," + other + "," + other + "]}"));
         assertThat(queue.size()).isEqualTo(1);
     }
 
@@ -318,14 +277,12 @@ class JobRoutesTest {
         try (HttpAdapter guarded =
                 HttpAdapter.builder(node).address("localhost:0").access(file).start()) {
             for (String body : List.of("{" + setting + "}", "{" + setting + ",'labels':{'a':'b'}}")) {
-                assertThat(request(guarded, "PUT " + path, body, own).status()).isEqualTo(403);
+                assertStatus(403, request(guarded, "PUT " + path, body, own));
             }
             assertThat(node.queueStats(name)).isNull();
-            assertThat(request(guarded, "PUT " + path, "{" + setting + "}", both)
-                            .status())
-                    .isEqualTo(201);
+            assertStatus(201, request(guarded, "PUT " + path, "{" + setting + "}", both));
             for (String body : List.of("{'lease':'1m'}", "{'deadLetterQueue':null}")) {
-                assertThat(request(guarded, "PUT " + path, body, own).status()).isEqualTo(204);
+                assertStatus(204, request(guarded, "PUT " + path, body, own));
             }
         }
     }
@@ -344,7 +301,7 @@ class JobRoutesTest {
         RawHttp.RawResponse response = RawHttp.once(
                 http.address(), "POST /client HTTP/1.1", List.of("Content-Type: application/octet-stream"), request);
 
-        assertThat(response.status()).isEqualTo(200);
+        assertStatus(200, response);
         assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThanOrEqualTo(wait);
     }
 
@@ -372,7 +329,7 @@ class JobRoutesTest {
         String all = "'rateLimit':'10/s','maxLeased':3,'deadLetterQueue':'" + name + "-dead','maxMessageBytes':4";
         json("PUT " + path, "{" + all + "}");
         assertThat(text(request("GET " + path, ""))).endsWith("'paused':false," + all + "}}");
-        assertThat(send("", "12345").status()).isEqualTo(413);
+        assertStatus(413, send("", "12345"));
 
         for (String invalid : List.of(
                 "'rateLimit':'fast'",
@@ -398,9 +355,7 @@ class JobRoutesTest {
     void fifoAndLabelsAreShownAndCopied() throws IOException {
         assertRefused(request("PUT " + path, "{'fifo':true,'deadLetterQueue':'absent'}"), "deadLetterQueue");
         assertThat(node.queueStats(name)).isNull();
-        assertThat(request("PUT " + path, "{'fifo':true,'lease':'5s','labels':{'tag:a':'1','tag:b':'2'}}")
-                        .status())
-                .isEqualTo(201);
+        assertStatus(201, request("PUT " + path, "{'fifo':true,'lease':'5s','labels':{'tag:a':'1','tag:b':'2'}}"));
         json("PUT " + path, "{'labels':{'tag:a':null,'tag:c':''}}");
         assertThat(text(request("GET " + path, "")))
                 .contains("'lease':'5s'")

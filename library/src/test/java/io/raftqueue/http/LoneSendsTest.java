@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.RaftQueueClientBuilder;
@@ -14,16 +13,16 @@ import io.raftqueue.internal.client.http.Standby;
 import io.raftqueue.simulation.FaultProxy;
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.TestAuthority;
+import io.raftqueue.simulation.Threads;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -33,37 +32,26 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A caller writes its lone send on a connection where another thread already reads, and that thread runs the callback. */
 @Timeout(60)
-class LoneSendsTest {
+class LoneSendsTest extends ServedNodeFixture {
     @TempDir
     static Path directory;
 
-    private static RaftNode node;
-    private static HttpAdapter http;
+    @AutoClose
     private static HttpAdapter https;
 
-    private final String name = UUID.randomUUID().toString();
     private FaultProxy proxy;
-    private RaftQueueClient client;
+    private RaftQueueClient proxied;
     private RaftQueue<String> queue;
 
     @BeforeAll
     static void serve() {
-        node = RaftNode.temporary();
-        http = HttpAdapter.builder(node).address("localhost:0").start();
         https = Https.builder(node).start();
-    }
-
-    @AfterAll
-    static void stop() {
-        https.close();
-        http.close();
-        node.close();
     }
 
     @AfterEach
     void close() {
-        if (client != null) {
-            client.close();
+        if (proxied != null) {
+            proxied.close();
             proxy.close();
         }
     }
@@ -77,16 +65,15 @@ class LoneSendsTest {
             builder.tls(Tls.trust(
                     TestAuthority.write(directory.resolve("ca.pem"), TestAuthority.pem(Https.AUTHORITY.certificate))));
         }
-        client = builder.open();
-        queue = client.queue(name, PayloadCodec.string());
+        proxied = builder.open();
+        queue = proxied.queue(name, PayloadCodec.string());
         queue.send("first");
         return awaitReader();
     }
 
     private Stream<Thread> clientThreads() {
         String prefix = "raftqueue-" + queue.node().id() + "-";
-        return Thread.getAllStackTraces().keySet().stream()
-                .filter(thread -> thread.getName().startsWith(prefix));
+        return Threads.named(prefix).stream();
     }
 
     private static boolean standsBy(Thread thread) {
@@ -184,7 +171,7 @@ class LoneSendsTest {
         Thread reader = connect(false);
 
         CompletableFuture<Thread> closed = sendWithCallback("second", () -> {
-            client.close();
+            proxied.close();
             assertThat(Thread.currentThread().isInterrupted()).isFalse();
         });
 
@@ -197,7 +184,7 @@ class LoneSendsTest {
     void closingEndsTheReader(boolean tls) {
         connect(tls);
 
-        client.close();
+        proxied.close();
 
         await().until(() -> clientThreads().findAny().isEmpty());
     }

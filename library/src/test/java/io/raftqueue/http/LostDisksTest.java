@@ -10,7 +10,6 @@ import io.raftqueue.internal.node.ClusterFixture;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -21,8 +20,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 @Timeout(180)
 class LostDisksTest {
-    private static final Duration TIMEOUT = Duration.ofSeconds(60);
-
     private static JsonNode firstProblem(RaftNode node) throws IOException {
         try (HttpAdapter http = HttpAdapter.builder(node).address("localhost:0").start()) {
             return new ObjectMapper()
@@ -41,12 +38,11 @@ class LostDisksTest {
                 cluster.stop(node);
                 Files.move(cluster.directory(node), lost.resolve(ClusterFixture.id(node)));
             }
-            await().atMost(TIMEOUT).until(() -> survivor.status().leaderId() == null);
+            await().until(() -> survivor.status().leaderId() == null);
             RaftNode empty = cluster.start(1);
             cluster.start(2);
-            await().atMost(TIMEOUT)
-                    .until(() -> survivor.status().notReady().toString().matches("(.*has no data){2}.*")
-                            && empty.status().notReady().toString().contains("has no leader"));
+            await().until(() -> survivor.status().notReady().toString().matches("(.*has no data){2}.*")
+                    && empty.status().notReady().toString().contains("has no leader"));
 
             JsonNode seenBySurvivor = firstProblem(survivor);
             assertThat(seenBySurvivor.path("cure").asText())

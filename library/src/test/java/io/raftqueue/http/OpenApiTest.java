@@ -21,7 +21,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -29,21 +29,16 @@ import org.junit.jupiter.api.Test;
 class OpenApiTest {
     private static final Pattern KNOWN = Pattern.compile("parameter .*nope.* is not known here(?:; known: ([^\"]*))?");
 
+    @AutoClose
     private final SingleNodeFixture lone = new SingleNodeFixture();
-    private HttpAdapter http;
+
+    private final HttpAdapter http = lone.serve();
     private JsonNode description;
 
     @BeforeEach
     void start() throws IOException {
-        http = HttpAdapter.builder(lone.node).address("localhost:0").start();
         lone.queue().send("a");
         description = json("/openapi.json");
-    }
-
-    @AfterEach
-    void close() {
-        http.close();
-        lone.close();
     }
 
     private RawHttp.RawResponse request(String line) throws IOException {

@@ -1,29 +1,24 @@
 package io.raftqueue.http;
 
+import static io.raftqueue.http.RawHttp.assertStatus;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.MessageOutcome;
 import io.raftqueue.Metric;
-import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.SendOptions;
 import io.raftqueue.Subscription;
-import io.raftqueue.TestNodes;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.base.access.AccessFile;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -35,30 +30,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Outcomes over HTTP and in the metrics, on a real node. In JSON, an apostrophe stands for a quotation mark. */
 @Timeout(120)
-class OutcomeRoutesTest {
+class OutcomeRoutesTest extends ServedNodeFixture {
     private static final Duration WAIT = Duration.ofMinutes(1);
     private static final String UNPROCESSED = "Raftqueue-Outcome: taken";
 
-    private static RaftNode node;
-    private static HttpAdapter http;
-
-    private final String name = "q" + UUID.randomUUID();
-    private final String path = "/queues/" + name;
     private final RaftQueue<String> jobs = node.queue(name, PayloadCodec.string());
     private long id;
-
-    @BeforeAll
-    static void start() throws InterruptedException {
-        node = TestNodes.temporary();
-        node.awaitReady(WAIT);
-        http = HttpAdapter.builder(node).address("localhost:0").start();
-    }
-
-    @AfterAll
-    static void stop() {
-        http.close();
-        node.close();
-    }
 
     @BeforeEach
     void sendJob() {
@@ -66,16 +43,8 @@ class OutcomeRoutesTest {
         id = jobs.send("job", SendOptions.none().key("a/b c"));
     }
 
-    private static RawHttp.RawResponse request(String line, String body, String... headers) throws IOException {
-        return RawHttp.once(
-                http.address(),
-                line + " HTTP/1.1",
-                List.of(headers),
-                body.replace('\'', '"').getBytes(StandardCharsets.UTF_8));
-    }
-
     private static String text(RawHttp.RawResponse response) {
-        assertThat(response.status()).as(response.text()).isEqualTo(200);
+        assertStatus(200, response);
         return response.text().strip().replace('"', '\'');
     }
 
@@ -116,7 +85,7 @@ class OutcomeRoutesTest {
             null                                        | 204 | ``
             """)
     void anAckStoresItsResult(String body, int status, String fields) throws IOException {
-        assertThat(request(leaseForAck(), body).status()).isEqualTo(status);
+        assertStatus(status, request(leaseForAck(), body));
 
         assertThat(outcome(""))
                 .isEqualTo(state("done", fields))
@@ -127,12 +96,10 @@ class OutcomeRoutesTest {
     void aRefusedResultLeavesTheLeaseAndARetryChangesNothing() throws IOException {
         String ack = leaseForAck();
         String sends = "'sends':[{'queue':'" + name + "-next','payload':1}]}";
-        assertThat(request(ack, "{'result':'" + "x".repeat(1 << 20) + "'," + sends)
-                        .status())
-                .isEqualTo(413);
+        assertStatus(413, request(ack, "{'result':'" + "x".repeat(1 << 20) + "'," + sends));
         assertThat(request(ack, "{'resultBase64':'!'}").text()).contains("resultBase64 is not Base64");
         assertThat(request(ack, "{'result':1,'error':2}").text()).contains("is not a field of an ack");
-        assertThat(request(ack, "{'result':1}", UNPROCESSED).status()).isEqualTo(400);
+        assertStatus(400, request(ack, "{'result':1}", UNPROCESSED));
         assertThat(outcome("?wait=1ms")).isEqualTo(state("leased", ",'deliveryCount':1"));
 
         assertThat(text(request(ack, "{'result':1," + sends))).isEqualTo(text(request(ack, "{'result':2," + sends)));
@@ -156,7 +123,7 @@ class OutcomeRoutesTest {
     void aResultInAnotherFormIsRefusedWithTheRightOne(String body) throws IOException {
         RawHttp.RawResponse refusal = request(leaseForAck(), body);
 
-        assertThat(refusal.status()).isEqualTo(400);
+        assertStatus(400, refusal);
         assertThat(refusal.text()).contains("nothing was acknowledged", "{\\\"result\\\":");
         assertThat(outcome("")).isEqualTo(state("leased", ",'deliveryCount':1"));
     }
@@ -172,8 +139,7 @@ class OutcomeRoutesTest {
                 "{'receipts':[{'receipt':" + receipt + ",'result':1}]}")) {
             assertThat(request(ack, body).text()).contains("\"status\":400", "a result needs an ack of its own");
         }
-        assertThat(request(ack, "{" + receipts + "}", "Raftqueue-Outcome: dead").status())
-                .isEqualTo(400);
+        assertStatus(400, request(ack, "{" + receipts + "}", "Raftqueue-Outcome: dead"));
         assertThat(outcome("")).isEqualTo(state("leased", ",'deliveryCount':1"));
 
         text(request(ack, "{" + receipts + "}", UNPROCESSED));
@@ -218,11 +184,8 @@ class OutcomeRoutesTest {
         assertThat(text(request("GET " + path + "/messages:outcome?key=other", "")))
                 .isEqualTo("{'state':'unknown'}");
         assertThat(request("GET " + path + "/messages:outcome", "").text()).contains("key is missing");
-        assertThat(request("GET " + path + "/messages:outcome?key=", "").status())
-                .isEqualTo(400);
-        assertThat(request("GET " + path + "-no/messages/1/outcome?wait=10m", "")
-                        .status())
-                .isEqualTo(404);
+        assertStatus(400, request("GET " + path + "/messages:outcome?key=", ""));
+        assertStatus(404, request("GET " + path + "-no/messages/1/outcome?wait=10m", ""));
         jobs.changeSettings(Map.of("keepOutcomes", "0"));
         assertThat(request("GET " + path + "/messages/1/outcome", "").text())
                 .contains("\"status\":400", "keepOutcomes");
@@ -254,7 +217,7 @@ class OutcomeRoutesTest {
                 HttpAdapter.builder(node).address("localhost:0").access(file).start();
         try (RawHttp waiting = startWaiting(guarded, "Authorization: Bearer " + revoked + "\r\n")) {
             Files.writeString(file, withoutRevoked);
-            assertThat(waiting.read().status()).isEqualTo(401);
+            assertStatus(401, waiting.read());
             await().until(() -> guarded.inFlightCount() == 0);
             try (RawHttp other = startWaiting(guarded, "Authorization: Bearer " + kept + "\r\n")) {
                 // The request is counted before it is admitted, and a later read shows that its own first one is over.

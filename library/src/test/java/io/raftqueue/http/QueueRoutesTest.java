@@ -1,41 +1,27 @@
 package io.raftqueue.http;
 
+import static io.raftqueue.http.RawHttp.assertStatus;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.QueueSettings;
-import io.raftqueue.RaftNode;
-import io.raftqueue.TestNodes;
 import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Executors;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Named queues as resources, on a real node. */
-class QueueRoutesTest {
-    private RaftNode node;
-    private HttpAdapter http;
-
-    @BeforeEach
-    void start() throws InterruptedException {
-        node = TestNodes.temporary();
-        node.awaitReady(Duration.ofSeconds(60));
-        http = HttpAdapter.builder(node).address("localhost:0").start();
-    }
-
+class QueueRoutesTest extends ServedNodeFixture {
     @AfterEach
-    void stop() {
-        http.close();
-        node.close();
+    void cleanUp() {
+        deleteQueues();
     }
 
     @ParameterizedTest
@@ -59,14 +45,15 @@ class QueueRoutesTest {
         List<String> headers = sent.equals("-") ? List.of() : List.of("Content-Type: " + sent);
 
         var response = request("POST /queues/any/messages", headers, body);
-        assertThat(response.status()).isEqualTo(201);
-        assertThat(response.text()).isEqualTo("{\"id\":\"1\"}\n");
+        assertStatus(201, response);
+        String id = "\"id\":\"" + firstId("any") + "\"";
+        assertThat(response.text()).isEqualTo("{" + id + "}\n");
         assertCanBeSentAgainAsShown();
         for (String line : List.of("GET /queues/any/messages", "POST /queues/any/receive")) {
             var received = request(line, List.of(), line.startsWith("POST") ? "" : null);
-            assertThat(received.status()).isEqualTo(200);
+            assertStatus(200, received);
             assertThat(received.text())
-                    .startsWith("{\"messages\":[{\"id\":\"1\",\"sentAt\":\"20")
+                    .startsWith("{\"messages\":[{" + id + ",\"sentAt\":\"20")
                     .contains("\"contentType\":\"" + kept + "\"")
                     .contains("," + shown)
                     .endsWith(line.startsWith("POST") ? "}]}\n" : ",\"state\":\"ready\"}]}\n");
@@ -81,9 +68,7 @@ class QueueRoutesTest {
                 again.set(field, shown.get(field));
             }
         }
-        assertThat(request("POST /queues/again/messages:batch", List.of(), "{\"messages\":[" + again + "]}")
-                        .status())
-                .isEqualTo(201);
+        assertStatus(201, request("POST /queues/again/messages:batch", List.of(), "{\"messages\":[" + again + "]}"));
         again.fieldNames()
                 .forEachRemaining(field ->
                         assertThat(firstMessage("again").get(field)).as(field).isEqualTo(shown.get(field)));
@@ -152,8 +137,9 @@ class QueueRoutesTest {
     void batchIsAtomic() throws IOException {
         var batch =
                 request("POST /queues/orders/messages:batch", List.of(), "[1, {\"a\":[\"],[\"]}, \"x,\\\"y\", [] ]");
-        assertThat(batch.status()).isEqualTo(201);
-        assertThat(batch.text()).isEqualTo("{\"ids\":[\"1\",\"2\",\"3\",\"4\"]}\n");
+        assertStatus(201, batch);
+        long id = firstId("orders");
+        assertThat(batch.text()).isEqualTo("{\"ids\":[\"%d\",\"%d\",\"%d\",\"%d\"]}\n", id, id + 1, id + 2, id + 3);
 
         var received = request("POST /queues/orders/receive?max=10", List.of(), "");
         assertThat(received.text().split("\"payload\":"))
@@ -165,9 +151,7 @@ class QueueRoutesTest {
         assertThat(request("POST /queues/orders/messages:batch", List.of(), "[]")
                         .text())
                 .isEqualTo("{\"ids\":[]}\n");
-        assertThat(request("POST /queues/orders/messages:batch", List.of(), "{}")
-                        .status())
-                .isEqualTo(400);
+        assertStatus(400, request("POST /queues/orders/messages:batch", List.of(), "{}"));
     }
 
     @Test
@@ -178,8 +162,8 @@ class QueueRoutesTest {
             String value = ":" + limit + "}";
             var messages = threads.submit(() -> request("PUT /queues/orders", List.of(), "{\"maxMessages\"" + value));
             var bytes = threads.submit(() -> request("PUT /queues/orders", List.of(), "{\"maxBytes\"" + value));
-            assertThat(messages.get().status()).isEqualTo(204);
-            assertThat(bytes.get().status()).isEqualTo(204);
+            assertStatus(204, messages.get());
+            assertStatus(204, bytes.get());
             assertThat(node.queueStats("orders").settings()).isEqualTo(new QueueSettings(limit, limit));
         }
         threads.shutdown();
@@ -187,19 +171,13 @@ class QueueRoutesTest {
 
     @Test
     void queueLifecycle() throws IOException {
-        assertThat(request("PUT /queues/orders", List.of(), "{\"maxMessages\":1}")
-                        .status())
-                .isEqualTo(201);
-        assertThat(request("PUT /queues/orders", List.of("If-Match: \"1\""), "{\"maxMessages\":9}")
-                        .status())
-                .isEqualTo(412);
-        assertThat(request("PUT /queues/orders", List.of(), "{\"maxMessages\":2}")
-                        .status())
-                .isEqualTo(204);
+        assertStatus(201, request("PUT /queues/orders", List.of(), "{\"maxMessages\":1}"));
+        assertStatus(412, request("PUT /queues/orders", List.of("If-Match: \"1\""), "{\"maxMessages\":9}"));
+        assertStatus(204, request("PUT /queues/orders", List.of(), "{\"maxMessages\":2}"));
         request("POST /queues/orders/messages", List.of(), "1");
         request("POST /queues/orders/messages", List.of(), "2");
         var full = request("POST /queues/orders/messages", List.of(), "3");
-        assertThat(full.status()).isEqualTo(429);
+        assertStatus(429, full);
         assertThat(full.text()).contains("not-applied:queue-full");
 
         assertThat(request("GET /queues/orders", List.of(), null).text())
@@ -209,10 +187,9 @@ class QueueRoutesTest {
         assertThat(request("GET /queues", List.of(), null).text()).startsWith("{\"queues\":[{\"name\":\"orders\",");
         assertThat(request("DELETE /queues/orders/messages", List.of(), null).text())
                 .isEqualTo("{\"purged\":2}\n");
-        assertThat(request("POST /queues/orders/receive", List.of(), "").status())
-                .isEqualTo(204);
-        assertThat(request("DELETE /queues/orders", List.of(), null).status()).isEqualTo(204);
-        assertThat(request("DELETE /queues/orders", List.of(), null).status()).isEqualTo(404);
+        assertStatus(204, request("POST /queues/orders/receive", List.of(), ""));
+        assertStatus(204, request("DELETE /queues/orders", List.of(), null));
+        assertStatus(404, request("DELETE /queues/orders", List.of(), null));
     }
 
     @ParameterizedTest
@@ -235,17 +212,13 @@ class QueueRoutesTest {
     void invalidRequestsAreRejected(String line, int status) throws IOException {
         var response = request(line, List.of(), line.startsWith("PUT") ? "{\"colour\":3}" : "");
 
-        assertThat(response.status()).isEqualTo(status);
+        assertStatus(status, response);
         assertThat(response.header("Content-Type")).isEqualTo("application/problem+json");
         assertThat(node.queues()).isEmpty();
     }
 
     @Test
     void snapshotCanBeRequested() throws IOException {
-        assertThat(request("POST /snapshot", List.of(), "").status()).isEqualTo(204);
-    }
-
-    private RawHttp.RawResponse request(String line, List<String> headers, String body) throws IOException {
-        return RawHttp.once(http.address(), line + " HTTP/1.1", headers, body == null ? null : body.getBytes(UTF_8));
+        assertStatus(204, request("POST /snapshot", List.of(), ""));
     }
 }

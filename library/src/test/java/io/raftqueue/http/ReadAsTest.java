@@ -1,8 +1,8 @@
 package io.raftqueue.http;
 
+import static io.raftqueue.http.RawHttp.assertStatus;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.SendOptions;
 import io.raftqueue.codec.EncodedMessage;
@@ -20,19 +20,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** How ambiguous bodies are stored, and what the {@code Read-As} header reports about them. Uses a real node. */
-class ReadAsTest {
-    private final RaftNode node = RaftNode.temporary();
-    private final HttpAdapter http =
-            HttpAdapter.builder(node).address("localhost:0").start();
-
+class ReadAsTest extends ServedNodeFixture {
     @AfterEach
-    void close() {
-        http.close();
-        node.close();
-    }
-
-    private RawHttp.RawResponse request(String line, List<String> headers, String body) throws IOException {
-        return RawHttp.once(http.address(), line + " HTTP/1.1", headers, body.getBytes(StandardCharsets.UTF_8));
+    void cleanUp() {
+        deleteQueues();
     }
 
     @ParameterizedTest
@@ -49,7 +40,7 @@ class ReadAsTest {
         """)
     void responseReportsHowBodyWasParsed(String route, String type, String body, String readAs) throws IOException {
         RawHttp.RawResponse response = request("POST /queues/q/" + route, List.of("Content-Type: " + type), body);
-        assertThat(response.status()).isEqualTo(201);
+        assertStatus(201, response);
         assertThat(response.header("Read-As")).startsWith(readAs);
         assertThat(response.header("Read-As").contains("note=")).isEqualTo(readAs.contains("note="));
     }
@@ -57,7 +48,7 @@ class ReadAsTest {
     @Test
     void aCommentNamesWhatWasDropped() throws IOException {
         RawHttp.RawResponse response = request("POST /send", List.of(), "{\"m\\u0000\\r\\nX: \\\"é\":1,\"Data\":{}}");
-        assertThat(response.status()).isEqualTo(201);
+        assertStatus(201, response);
         assertThat(response.header("Read-As"))
                 .isEqualTo("comment; note=\"dropped \\\"m???X: \\\"?\\\", \\\"Data\\\";"
                         + " POST /queues/default/messages takes any message\"");
@@ -128,7 +119,7 @@ class ReadAsTest {
         RawHttp.RawResponse response =
                 request("POST /queues/q/messages", List.of("Message-Header: kind=a", "Message-Headers: " + value), "x");
 
-        assertThat(response.status()).isEqualTo(400);
+        assertStatus(400, response);
         assertThat(response.text()).contains("Message-Headers");
     }
 
@@ -143,10 +134,10 @@ class ReadAsTest {
         String[] pair = header.split("=", 2);
         var stored = new EncodedMessage(0, new byte[] {'x'}, type, Map.of(), Instant.EPOCH, null);
         RaftQueue<EncodedMessage> queue = node.queue("q", PayloadCodec.raw());
-        queue.send(stored, SendOptions.none().key(key).header(pair[0], pair[1]));
+        long id = queue.send(stored, SendOptions.none().key(key).header(pair[0], pair[1]));
         List<String> headers = List.of("Idempotency-Key: " + key, "Content-Type: " + type, "Message-Header: " + header);
 
-        assertThat(request("POST /queues/q/messages", headers, "x").text()).contains("\"id\":\"1\"");
+        assertThat(request("POST /queues/q/messages", headers, "x").text()).contains("\"id\":\"" + id + "\"");
         assertThat(queue.size()).isEqualTo(1);
     }
 
@@ -154,9 +145,9 @@ class ReadAsTest {
     void keyedSendWithOtherHeadersIsStillRejected() throws IOException {
         request("POST /queues/q/messages", List.of("Idempotency-Key: k", "Message-Header: a=1, b=2"), "x");
 
-        assertThat(request("POST /queues/q/messages", List.of("Idempotency-Key: k", "Message-Header: a=1, b=3"), "x")
-                        .status())
-                .isEqualTo(422);
+        assertStatus(
+                422,
+                request("POST /queues/q/messages", List.of("Idempotency-Key: k", "Message-Header: a=1, b=3"), "x"));
     }
 
     @Test
@@ -175,7 +166,7 @@ class ReadAsTest {
         request("POST /queues/q/messages:batch", List.of(), "[1,2,3]");
 
         assertThat(request("GET /queues/q/messages?limit=2", List.of(), "").header("Next-From"))
-                .isEqualTo("3");
+                .isEqualTo(String.valueOf(firstId("q") + 2));
         assertThat(request("GET /queues/q/messages?limit=3", List.of(), "").header("Next-From"))
                 .isNull();
     }

@@ -3,7 +3,6 @@ package io.raftqueue.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.QueueStats;
-import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.internal.http.server.Routes;
 import java.io.IOException;
@@ -19,7 +18,6 @@ import java.util.Objects;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -30,19 +28,9 @@ import org.junit.jupiter.api.Timeout;
  */
 @Timeout(180)
 @Tag("slow")
-class RecordedRequestsTest {
-    private final RaftNode node = RaftNode.temporary();
-    private final HttpAdapter http =
-            HttpAdapter.builder(node).address("localhost:0").start();
-
+class RecordedRequestsTest extends ServedNodeFixture {
     /** The id of a message that has not been received yet. */
     private long lastId;
-
-    @AfterEach
-    void close() {
-        http.close();
-        node.close();
-    }
 
     /** The expected outcome of one request on one route; {@code *} is a wildcard in the first two components. */
     private record Outcome(String request, String route, int status, String expectedText) {

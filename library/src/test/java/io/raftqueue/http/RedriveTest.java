@@ -8,22 +8,16 @@ import io.raftqueue.Message;
 import io.raftqueue.MessageStatus;
 import io.raftqueue.OverloadedException;
 import io.raftqueue.QueueProvider;
-import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
-import io.raftqueue.RaftQueueClient;
 import io.raftqueue.RedriveOptions;
 import io.raftqueue.RedriveStatus;
 import io.raftqueue.SendOptions;
-import io.raftqueue.TestNodes;
 import io.raftqueue.codec.PayloadCodec;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -31,12 +25,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Redrives through the Java API, of a member and of a client. */
 @ParameterizedClass
 @ValueSource(booleans = {false, true})
-class RedriveTest {
+class RedriveTest extends ServedNodeFixture {
     private static final Duration WAIT = Duration.ofSeconds(30);
-
-    private static RaftNode node;
-    private static HttpAdapter http;
-    private static RaftQueueClient client;
 
     private final RaftQueue<String> orders;
     private final RaftQueue<String> parked;
@@ -44,26 +34,11 @@ class RedriveTest {
 
     RedriveTest(boolean remote) {
         QueueProvider provider = remote ? client : node;
-        String name = "q" + UUID.randomUUID();
+
         orders = provider.queue(name, PayloadCodec.string());
         parked = provider.queue(name + "-dead", PayloadCodec.string());
         other = provider.queue(name + "-other", PayloadCodec.string());
         List.of(orders, parked, other).forEach(queue -> queue.configure(settings -> settings));
-    }
-
-    @BeforeAll
-    static void start() throws InterruptedException {
-        node = TestNodes.temporary();
-        node.awaitReady(WAIT);
-        http = HttpAdapter.builder(node).address("127.0.0.1:0").start();
-        client = RaftQueueClient.builder().to("http://" + http.address()).open();
-    }
-
-    @AfterAll
-    static void stop() {
-        client.close();
-        http.close();
-        node.close();
     }
 
     private void fail(String payload, SendOptions options) {

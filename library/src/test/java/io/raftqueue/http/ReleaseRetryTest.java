@@ -9,16 +9,16 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.Settlement;
 import io.raftqueue.StorageFullException;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.simulation.Proxies;
+import io.raftqueue.simulation.Resources;
 import java.io.IOException;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Proxy;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -29,32 +29,24 @@ class ReleaseRetryTest {
     private final Queue<RuntimeException> failures = new ArrayDeque<>(
             List.of(new StorageFullException("the disk is full"), new OutcomeUnknownException("the answer is lost")));
 
-    private final RaftNode node = RaftNode.temporary();
-    private final HttpAdapter http = HttpAdapter.builder(failing(RaftNode.class, node))
-            .address("localhost:0")
-            .start();
+    @AutoClose
+    private final Resources resources = new Resources();
 
-    @AfterEach
-    void close() {
-        http.close();
-        node.close();
-    }
+    private final RaftNode node = resources.add(RaftNode.temporary());
+    private final HttpAdapter http = resources.add(HttpAdapter.builder(failing(RaftNode.class, node))
+            .address("localhost:0")
+            .start());
 
     private <V> V failing(Class<V> type, V real) {
-        return type.cast(Proxy.newProxyInstance(
-                type.getClassLoader(), new Class<?>[] {type}, (proxy, method, arguments) -> {
-                    if (method.getName().equals("settleAsync")
-                            && Arrays.asList(arguments).contains(Settlement.release())
-                            && !failures.isEmpty()) {
-                        return CompletableFuture.failedFuture(failures.remove());
-                    }
-                    try {
-                        Object result = method.invoke(real, arguments);
-                        return result instanceof RaftQueue<?> queue ? failing(RaftQueue.class, queue) : result;
-                    } catch (InvocationTargetException e) {
-                        throw e.getCause();
-                    }
-                }));
+        return Proxies.of(type, (proxy, method, arguments) -> {
+            if (method.getName().equals("settleAsync")
+                    && Arrays.asList(arguments).contains(Settlement.release())
+                    && !failures.isEmpty()) {
+                return CompletableFuture.failedFuture(failures.remove());
+            }
+            Object result = Proxies.forward(real, method, arguments);
+            return result instanceof RaftQueue<?> queue ? failing(RaftQueue.class, queue) : result;
+        });
     }
 
     @Test

@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -31,16 +31,11 @@ class RequestTraceTest {
     private static final String OTHER = PARENT.replace("-0af7", "-1af7");
     private static final String TRACED = "traceparent: " + PARENT;
 
+    @AutoClose
     private final SingleNodeFixture fixture = SingleNodeFixture.forLargeMessages();
-    private final RaftQueue<String> queue = fixture.node.queue("default", PayloadCodec.string());
-    private final HttpAdapter http =
-            HttpAdapter.builder(fixture.node).address("localhost:0").start();
 
-    @AfterEach
-    void close() {
-        http.close();
-        fixture.close();
-    }
+    private final RaftQueue<String> queue = fixture.node.queue("default", PayloadCodec.string());
+    private final HttpAdapter http = fixture.serve();
 
     private String post(String path, String body, String... headers) throws IOException {
         RawHttp.RawResponse response =

@@ -12,8 +12,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -22,20 +21,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Finding messages, grouping dead letters by error, and acting on a selection of them. */
 @Timeout(120)
 class SearchRoutesTest {
+    @AutoClose
     private final SingleNodeFixture lone = new SingleNodeFixture();
+
     private final RaftQueue<String> orders = lone.queue();
-    private HttpAdapter http;
-
-    @BeforeEach
-    void start() {
-        http = HttpAdapter.builder(lone.node).address("localhost:0").start();
-    }
-
-    @AfterEach
-    void close() {
-        http.close();
-        lone.close();
-    }
+    private final HttpAdapter http = lone.serve();
 
     private RawHttp.RawResponse request(String method, String path) throws IOException {
         return RawHttp.once(http.address(), method + " /queues/" + path + " HTTP/1.1", List.of(), new byte[0]);

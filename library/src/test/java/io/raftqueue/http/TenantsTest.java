@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.Delivery;
 import io.raftqueue.Message;
 import io.raftqueue.OverloadedException;
@@ -13,14 +12,11 @@ import io.raftqueue.QueueFullException;
 import io.raftqueue.QueueProvider;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
-import io.raftqueue.RaftQueueClient;
 import io.raftqueue.SendOptions;
 import io.raftqueue.TenantStatus;
-import io.raftqueue.TestNodes;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.model.command.PurgeTenant;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
@@ -29,9 +25,6 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -40,53 +33,13 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tenants on a real node: in Java, through the client, over HTTP and over SQS. */
-class TenantsTest {
+class TenantsTest extends ServedNodeFixture {
     private static final Duration WAIT = Duration.ofMinutes(1);
 
-    private static RaftNode node;
-    private static HttpAdapter http;
-    private static RaftQueueClient client;
-
-    private final String name = "q" + UUID.randomUUID();
-    private final String path = "/queues/" + name;
     private final RaftQueue<String> local = node.queue(name, PayloadCodec.string());
-
-    @BeforeAll
-    static void start() throws InterruptedException {
-        node = TestNodes.temporary();
-        node.awaitReady(WAIT);
-        http = HttpAdapter.builder(node).address("localhost:0").start();
-        client = RaftQueueClient.builder().to(http.address()).open();
-    }
-
-    @AfterAll
-    static void stop() {
-        client.close();
-        http.close();
-        node.close();
-    }
-
-    static Stream<Named<QueueProvider>> providers() {
-        return Stream.of(Named.of("member", node), Named.of("client", client));
-    }
 
     private static SendOptions of(String tenant) {
         return SendOptions.none().tenant(tenant);
-    }
-
-    /** In the body, an apostrophe stands for a quotation mark. */
-    private static RawHttp.RawResponse request(String line, String body, String... headers) throws IOException {
-        return RawHttp.once(
-                http.address(),
-                line + " HTTP/1.1",
-                List.of(headers),
-                body.replace('\'', '"').getBytes(StandardCharsets.UTF_8));
-    }
-
-    private static JsonNode json(String line, String body, String... headers) throws IOException {
-        RawHttp.RawResponse response = request(line, body, headers);
-        assertThat(response.status()).as(response.text()).isBetween(200, 204);
-        return new ObjectMapper().readTree(response.body());
     }
 
     private JsonNode sqs(String action, String fields) throws IOException {

@@ -1,5 +1,6 @@
 package io.raftqueue.http;
 
+import static io.raftqueue.http.RawHttp.assertStatus;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
@@ -7,25 +8,21 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.raftqueue.Message;
 import io.raftqueue.Metric;
 import io.raftqueue.NotAllowedException;
 import io.raftqueue.QueueFullException;
 import io.raftqueue.QueueProvider;
-import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.SendOptions;
 import io.raftqueue.Subscription;
 import io.raftqueue.SubscriptionStatus;
-import io.raftqueue.TestNodes;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.base.access.AccessFile;
 import io.raftqueue.internal.engine.replica.LoggedLines;
 import io.raftqueue.internal.engine.replica.status.DropMonitor;
 import io.raftqueue.internal.model.spi.InternalNode;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -33,13 +30,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -48,63 +41,25 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Topics on a real node: in Java, through the client, over HTTP, and in its monitoring. */
-class TopicsTest {
+class TopicsTest extends ServedNodeFixture {
     private static final Duration WAIT = Duration.ofMinutes(1);
 
-    private static RaftNode node;
-    private static HttpAdapter http;
-    private static RaftQueueClient client;
-
-    private final String name = "t" + UUID.randomUUID();
     private final String billing = name + "-billing";
     private final String emails = name + "-emails";
-    private final String path = "/queues/" + name;
     private final RaftQueue<String> orders = local(name);
 
-    @BeforeAll
-    static void start() throws InterruptedException {
-        node = TestNodes.temporary();
-        node.awaitReady(WAIT);
-        http = HttpAdapter.builder(node).address("localhost:0").start();
-        client = RaftQueueClient.builder().to(http.address()).open();
-    }
-
-    @AfterAll
-    static void stop() {
-        client.close();
-        http.close();
-        node.close();
-    }
-
     @AfterEach
-    void deleteQueues() {
-        node.queues().forEach(queue -> node.deleteQueue(queue.name()).join());
-    }
-
-    static Stream<Named<QueueProvider>> providers() {
-        return Stream.of(Named.of("member", node), Named.of("client", client));
+    void cleanUp() {
+        deleteQueues();
     }
 
     private static RaftQueue<String> local(String queue) {
         return node.queue(queue, PayloadCodec.string());
     }
 
-    private static List<String> stored(String queue) {
-        return local(queue).browse(99).stream().map(Message::payload).toList();
-    }
-
-    /** In the body, an apostrophe stands for a quotation mark. */
-    private static RawHttp.RawResponse request(String line, String body, String... headers) throws IOException {
-        return RawHttp.once(
-                http.address(),
-                line + " HTTP/1.1",
-                List.of(headers),
-                body.replace('\'', '"').getBytes(StandardCharsets.UTF_8));
-    }
-
     private static JsonNode get(String path) throws IOException {
         RawHttp.RawResponse response = request("GET " + path, "");
-        assertThat(response.status()).as(response.text()).isEqualTo(200);
+        assertStatus(200, response);
         return new ObjectMapper().readTree(response.body());
     }
 
@@ -208,7 +163,7 @@ class TopicsTest {
                         "POST /queues/source/deliveries/"
                                 + local("source").lease().receipt() + "/ack",
                         sends))) {
-            assertThat(refused.status()).isEqualTo(429);
+            assertStatus(429, refused);
             assertThat(refused.text()).contains("queue-full", "subscriber " + billing + " of topic " + name);
         }
     }
@@ -216,16 +171,13 @@ class TopicsTest {
     @Test
     void subscriptionsAreWrittenListedAndDeletedOverHttp() throws IOException {
         String one = path + "/subscriptions/" + billing;
-        assertThat(request("GET " + path + "/subscriptions", "").status()).isEqualTo(404);
-        assertThat(request("PUT " + one, "").status()).isEqualTo(201);
-        assertThat(request("PUT " + one, "{'filter':null,'dropWhenFull':null}").status())
-                .isEqualTo(204);
+        assertStatus(404, request("GET " + path + "/subscriptions", ""));
+        assertStatus(201, request("PUT " + one, ""));
+        assertStatus(204, request("PUT " + one, "{'filter':null,'dropWhenFull':null}"));
         String filter =
                 "{'type':['paid',' a*'],'tier':2,'vip':true,'region':{'prefix':'eu-'},'test':[{'exists':false}],"
                         + "'id':[{'exists':true}]}";
-        assertThat(request("PUT " + one, "{'filter':" + filter + ",'dropWhenFull':true}")
-                        .status())
-                .isEqualTo(204);
+        assertStatus(204, request("PUT " + one, "{'filter':" + filter + ",'dropWhenFull':true}"));
         request("POST " + path + "/messages", "yes", "Message-Header: type=paid, tier=2, vip=true, region=eu-1, id=7");
         request("POST " + path + "/messages", "no");
 
@@ -234,14 +186,13 @@ class TopicsTest {
                 + "'backlog':1,'forwarded':1,'dropped':0,'refused':0,'blocking':false,'dropping':false}";
         String listing = "{'published':2,'unmatched':1,'subscriptions':[" + listed + "]}";
         assertThat(get(path + "/subscriptions")).hasToString(listing.replace('\'', '"'));
-        assertThat(request("PUT " + one, listed).status()).isEqualTo(204);
-        assertThat(request("POST " + path + "/subscriptions:convert", listing).status())
-                .isEqualTo(204);
+        assertStatus(204, request("PUT " + one, listed));
+        assertStatus(204, request("POST " + path + "/subscriptions:convert", listing));
         assertThat(get(one)).hasToString(listed.replace('\'', '"'));
 
-        assertThat(request("DELETE " + one, "").status()).isEqualTo(204);
-        assertThat(request("DELETE " + one, "").status()).isEqualTo(404);
-        assertThat(request("GET " + one, "").status()).isEqualTo(404);
+        assertStatus(204, request("DELETE " + one, ""));
+        assertStatus(404, request("DELETE " + one, ""));
+        assertStatus(404, request("GET " + one, ""));
         assertThat(get(path + "/subscriptions").path("subscriptions")).isEmpty();
         assertThat(stored(billing)).containsExactly("yes");
     }
@@ -272,7 +223,7 @@ class TopicsTest {
     void aBadRequestChangesNothing(String method, String suffix, String body, String cause) throws IOException {
         RawHttp.RawResponse refused = request(method + " " + path + "/subscriptions" + suffix, body);
 
-        assertThat(refused.status()).isEqualTo(400);
+        assertStatus(400, refused);
         assertThat(refused.text()).contains(cause);
         assertThat(node.queues()).isEmpty();
     }

@@ -6,25 +6,29 @@ import static org.awaitility.Awaitility.await;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.simulation.Proxies;
+import io.raftqueue.simulation.Resources;
 import java.io.IOException;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Messages whose response was not delivered completely return to their original positions. Uses a real node. */
 @Timeout(180)
 class UndeliveredResponsesTest {
-    private final RaftNode node = RaftNode.temporary();
+    @AutoClose
+    private final Resources resources = new Resources();
+
+    private final RaftNode node = resources.add(RaftNode.temporary());
     private final RaftQueue<String> queue = node.queue("q", PayloadCodec.string());
-    private final HttpAdapter http = serve(intercepted(RaftNode.class, node)).start();
+    private final HttpAdapter http =
+            resources.add(serve(intercepted(RaftNode.class, node)).start());
 
     /** Applied to each take of the server, on its I/O thread. */
     private volatile UnaryOperator<CompletableFuture<?>> onTake = take -> take;
@@ -34,25 +38,14 @@ class UndeliveredResponsesTest {
         return HttpAdapter.builder(served).address("localhost:0");
     }
 
-    @AfterEach
-    void close() {
-        http.close();
-        node.close();
-    }
-
     private <V> V intercepted(Class<V> type, V real) {
-        return type.cast(Proxy.newProxyInstance(
-                type.getClassLoader(), new Class<?>[] {type}, (proxy, method, arguments) -> {
-                    try {
-                        Object result = method.invoke(real, arguments);
-                        if (method.getName().equals("pollAsync")) {
-                            return onTake.apply((CompletableFuture<?>) result);
-                        }
-                        return result instanceof RaftQueue<?> handle ? intercepted(RaftQueue.class, handle) : result;
-                    } catch (InvocationTargetException e) {
-                        throw e.getCause();
-                    }
-                }));
+        return Proxies.of(type, (proxy, method, arguments) -> {
+            Object result = Proxies.forward(real, method, arguments);
+            if (method.getName().equals("pollAsync")) {
+                return onTake.apply((CompletableFuture<?>) result);
+            }
+            return result instanceof RaftQueue<?> handle ? intercepted(RaftQueue.class, handle) : result;
+        });
     }
 
     private RawHttp receive(String parameters) throws IOException {

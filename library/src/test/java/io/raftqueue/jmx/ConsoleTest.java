@@ -30,8 +30,8 @@ import javax.management.ObjectName;
 import javax.management.openmbean.CompositeData;
 import org.assertj.core.api.SoftAssertions;
 import org.awaitility.core.ConditionFactory;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -47,6 +47,7 @@ class ConsoleTest {
     private static final Map<String, Object> PREFILLED =
             Map.of("int", 0, "long", 0L, "boolean", true, "java.lang.String", "String");
 
+    @AutoClose
     private static RaftNode node;
 
     private final String name = "q" + UUID.randomUUID();
@@ -57,11 +58,6 @@ class ConsoleTest {
     static void start() throws InterruptedException {
         node = TestNodes.temporary();
         node.awaitReady(WAIT);
-    }
-
-    @AfterAll
-    static void stop() {
-        node.close();
     }
 
     @AfterEach

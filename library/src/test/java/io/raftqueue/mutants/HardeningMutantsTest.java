@@ -1,7 +1,5 @@
 package io.raftqueue.mutants;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.raftqueue.mutants.MutatedLibrary.Change;
 import java.io.IOException;
 import java.util.List;
@@ -10,7 +8,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.platform.launcher.listeners.TestExecutionSummary.Failure;
 
 /**
  * Removes each hardening from the subclasses of jgroups-raft, and expects a deterministic test to fail. The mutants of
@@ -103,23 +100,11 @@ class HardeningMutantsTest {
     @ParameterizedTest
     @EnumSource
     void isDetected(Mutant mutant) throws IOException, ClassNotFoundException {
-        try (MutatedLibrary library = MutatedLibrary.with(List.of(mutant.change))) {
-            List<Failure> failures = library.failures(mutant.test);
-            assertThat(failures).as("failures of %s", mutant.test).isNotEmpty();
-            System.out.println(
-                    mutant + ": " + failures.get(0).getTestIdentifier().getDisplayName());
-        }
+        MutatedLibrary.assertDetected(mutant, List.of(mutant.change), mutant.test, 1);
     }
 
     @Test
     void allTestsPassWithoutMutation() throws IOException, ClassNotFoundException {
-        try (MutatedLibrary library = MutatedLibrary.with(List.of())) {
-            for (String test : Stream.of(Mutant.values())
-                    .map(mutant -> mutant.test)
-                    .distinct()
-                    .toList()) {
-                assertThat(library.failures(test)).as(test).isEmpty();
-            }
-        }
+        MutatedLibrary.assertPassUnchanged(Stream.of(Mutant.values()).map(mutant -> mutant.test));
     }
 }

@@ -2,6 +2,7 @@ package io.raftqueue.pages;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.simulation.TestFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -47,12 +48,9 @@ class NamesTest {
                 "server-launcher",
                 "server-launcher/system-tests",
                 "server-launcher/benchmarks")) {
-            try (Stream<Path> files = Files.walk(Page.ROOT.resolve(module).resolve("src"))) {
-                for (Path file :
-                        files.filter(each -> each.toString().endsWith(".java")).toList()) {
-                    SOURCES.merge(
-                            file.getFileName().toString().replace(".java", ""), Files.readString(file), String::concat);
-                }
+            for (Path file : TestFiles.below(Page.ROOT.resolve(module).resolve("src"), ".java")) {
+                SOURCES.merge(
+                        file.getFileName().toString().replace(".java", ""), Files.readString(file), String::concat);
             }
         }
     }

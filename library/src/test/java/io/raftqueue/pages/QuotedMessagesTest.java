@@ -2,11 +2,11 @@ package io.raftqueue.pages;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.simulation.TestFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -16,11 +16,8 @@ class QuotedMessagesTest {
     /** Returns the text of the library's main sources and resources, with adjacent string literals joined. */
     private static String sources(String suffix) throws IOException {
         var text = new StringBuilder();
-        try (Stream<Path> files = Files.walk(Page.ROOT.resolve("library/src/main"))) {
-            for (Path file :
-                    files.filter(each -> each.toString().endsWith(suffix)).toList()) {
-                text.append(Files.readString(file).replaceAll("\"\\s*\\+\\s*\"", ""));
-            }
+        for (Path file : TestFiles.below(Page.ROOT.resolve("library/src/main"), suffix)) {
+            text.append(Files.readString(file).replaceAll("\"\\s*\\+\\s*\"", ""));
         }
         return text.toString();
     }

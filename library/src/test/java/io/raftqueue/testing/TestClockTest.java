@@ -24,7 +24,7 @@ import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -35,15 +35,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** An application's tests skip hours and days on real nodes. */
 @Timeout(120)
 class TestClockTest {
+    @AutoClose
     private static final RaftNode NODE = RaftNode.temporary();
 
     private final TestClock clock = TestClock.of(NODE);
     private final RaftQueue<String> queue = NODE.queue(UUID.randomUUID().toString(), PayloadCodec.string());
-
-    @AfterAll
-    static void closeNode() {
-        NODE.close();
-    }
 
     @Test
     void delaysEndWhenTheirTimeHasBeenSkipped() {

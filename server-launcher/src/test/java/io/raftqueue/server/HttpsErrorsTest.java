@@ -11,16 +11,16 @@ import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.internal.base.access.AccessFile;
 import io.raftqueue.internal.base.text.HostPort;
 import io.raftqueue.internal.base.tls.NodeTls;
+import io.raftqueue.server.client.CommandRun;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.secrets.CertificateDirectory;
 import io.raftqueue.server.secrets.Host;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
@@ -45,15 +45,11 @@ class HttpsErrorsTest {
     }
 
     private String status(String address, String... flags) {
-        var err = new StringWriter();
-        var line = new java.util.ArrayList<>(List.of("status", address));
+        var line = new ArrayList<>(List.of("status", address));
         line.addAll(List.of(flags));
-        int exitCode = Main.commandLine(Map.of())
-                .setOut(new PrintWriter(err, true))
-                .setErr(new PrintWriter(err, true))
-                .execute(line.toArray(String[]::new));
-        assertThat(exitCode).as("%s", err).isEqualTo(CommandFailure.RUNTIME);
-        return err.toString();
+        CommandRun run = CommandRun.queue(Map.of(), line.toArray(String[]::new));
+        assertThat(run.code()).as(run.toString()).isEqualTo(CommandFailure.RUNTIME);
+        return run.out() + run.err();
     }
 
     @BeforeEach

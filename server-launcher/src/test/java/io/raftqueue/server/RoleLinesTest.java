@@ -3,18 +3,13 @@ package io.raftqueue.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import ch.qos.logback.classic.Level;
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
 import io.raftqueue.MemberStatus;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.RaftNode;
 import io.raftqueue.Role;
 import io.raftqueue.internal.engine.replica.LoggedLines;
 import io.raftqueue.internal.engine.replica.status.ClusterEventLog;
-import java.lang.reflect.Proxy;
-import java.time.Duration;
+import io.raftqueue.simulation.Proxies;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -22,38 +17,24 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.slf4j.LoggerFactory;
 
 class RoleLinesTest {
     private static final String REMOVED = "node01 was removed from cluster 3f2a: stop it";
 
+    @AutoClose("shutdownNow")
     private final ScheduledThreadPoolExecutor scheduler = new ScheduledThreadPoolExecutor(1);
-    private final Logger logger = (Logger) LoggerFactory.getLogger(RoleLogger.class);
-    private final ListAppender<ILoggingEvent> appender = new ListAppender<>();
+
+    @AutoClose
+    private final LoggedLines log = new LoggedLines(RoleLogger.class);
 
     /** Statuses that the node reports once each, before {@link #currentStatus}. */
     private final Queue<NodeStatus> transientStatuses = new ConcurrentLinkedQueue<>();
 
     private volatile boolean joining;
     private volatile NodeStatus currentStatus = status(Role.LEARNER, null, null, 0, 1);
-
-    @BeforeEach
-    void listen() {
-        appender.start();
-        logger.setLevel(Level.INFO);
-        logger.addAppender(appender);
-    }
-
-    @AfterEach
-    void tearDown() {
-        logger.detachAppender(appender);
-        logger.setLevel(null);
-        scheduler.shutdownNow();
-    }
 
     private static NodeStatus status(Role role, String cluster, String leader, int voters, int learners) {
         return status(role, cluster, leader, members(1, voters, learners), false);
@@ -79,23 +60,14 @@ class RoleLinesTest {
 
     /** Returns started role lines for a node whose status is {@link #currentStatus}. */
     private RoleLogger lines() {
-        RaftNode node = (RaftNode) Proxy.newProxyInstance(
-                RaftNode.class.getClassLoader(),
-                new Class<?>[] {RaftNode.class},
-                (proxy, method, arguments) -> switch (method.getName()) {
-                    case "status" -> Objects.requireNonNullElse(transientStatuses.poll(), currentStatus);
-                    case "id" -> currentStatus.id();
-                    default -> null;
-                });
+        RaftNode node = Proxies.of(RaftNode.class, (proxy, method, arguments) -> switch (method.getName()) {
+            case "status" -> Objects.requireNonNullElse(transientStatuses.poll(), currentStatus);
+            case "id" -> currentStatus.id();
+            default -> null;
+        });
         var lines = new RoleLogger(node, scheduler, () -> joining);
         lines.start();
         return lines;
-    }
-
-    private List<String> logged() {
-        return List.copyOf(appender.list).stream()
-                .map(ILoggingEvent::getFormattedMessage)
-                .toList();
     }
 
     private void awaitSettled() {
@@ -134,9 +106,9 @@ class RoleLinesTest {
         assertThat(RoleLogger.describe(withoutSelf(true))).isEqualTo(REMOVED);
         currentStatus = withoutSelf(true);
         lines();
-        await().untilAsserted(() -> assertThat(logged()).containsExactly(REMOVED));
+        await().untilAsserted(() -> assertThat(log.messages()).containsExactly(REMOVED));
         awaitSettled();
-        assertThat(logged()).hasSize(1);
+        assertThat(log.messages()).hasSize(1);
     }
 
     /** A joining node replays configurations from before it joined. */
@@ -148,8 +120,8 @@ class RoleLinesTest {
         awaitFirstCheck();
         currentStatus = status(Role.LEARNER, "3f2a", "node02", 2, 1);
         lines.membersChanged(currentStatus.members());
-        await().untilAsserted(() ->
-                assertThat(logged()).containsExactly("node01 is learner in cluster 3f2a (leader node02, 2 members)"));
+        await().untilAsserted(() -> assertThat(log.messages())
+                .containsExactly("node01 is learner in cluster 3f2a (leader node02, 2 members)"));
     }
 
     /** It knows no members until its first snapshot has arrived. */
@@ -160,8 +132,8 @@ class RoleLinesTest {
 
         lines();
 
-        await().atMost(Duration.ofMinutes(1)).until(() -> scheduler.getCompletedTaskCount() >= 2);
-        assertThat(logged()).isEmpty();
+        await().until(() -> scheduler.getCompletedTaskCount() >= 2);
+        assertThat(log.messages()).isEmpty();
     }
 
     /** The node was removed and added again, and replays both changes in turn. */
@@ -174,9 +146,9 @@ class RoleLinesTest {
 
         lines.membersChanged(currentStatus.members());
 
-        await().until(() -> !logged().isEmpty());
+        await().until(() -> !log.messages().isEmpty());
         awaitSettled();
-        assertThat(logged()).containsExactly("node01 is learner in cluster 3f2a (leader node02, 2 members)");
+        assertThat(log.messages()).containsExactly("node01 is learner in cluster 3f2a (leader node02, 2 members)");
     }
 
     /** An operator who reads "stop it" would stop a node that is about to rejoin. */
@@ -187,9 +159,9 @@ class RoleLinesTest {
         currentStatus = withoutSelf(true);
         lines();
         await().until(() -> scheduler.getCompletedTaskCount() >= 3);
-        assertThat(logged()).isEmpty();
+        assertThat(log.messages()).isEmpty();
         joining = false;
-        await().untilAsserted(() -> assertThat(logged()).containsExactly(REMOVED));
+        await().untilAsserted(() -> assertThat(log.messages()).containsExactly(REMOVED));
     }
 
     /** Waits until the first check has run. */
@@ -203,7 +175,7 @@ class RoleLinesTest {
         try (var notices = new LoggedLines(ClusterEventLog.NOTICES)) {
             lines.diskTrouble("disk nearly full: 31 MiB free");
             lines.diskTrouble("the disk has enough space again: 33 MiB free");
-            assertThat(logged()).containsExactly("node01: disk nearly full: 31 MiB free");
+            assertThat(log.messages()).containsExactly("node01: disk nearly full: 31 MiB free");
             assertThat(notices.drain()).containsExactly("INFO node01: the disk has enough space again: 33 MiB free");
         }
     }

@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -39,7 +39,9 @@ import org.springframework.transaction.support.TransactionTemplate;
 class ListenerResultsTest {
     private static final Export EXPORT = new Export("/a.csv", LocalDate.of(2026, 12, 24));
 
+    @AutoClose
     private static ConfigurableApplicationContext application;
+
     private static QueueTemplate queues;
 
     record Export(String fileUrl, LocalDate validUntil) {}
@@ -135,11 +137,6 @@ class ListenerResultsTest {
         application = new Applications()
                 .start(List.of(Listeners.class, Everything.class), beans -> {}, properties.toArray(String[]::new));
         queues = application.getBean(QueueTemplate.class);
-    }
-
-    @AfterAll
-    static void stop() {
-        application.close();
     }
 
     private static MessageOutcome run(String queue, String job) {

@@ -20,13 +20,13 @@ import io.raftqueue.Tls;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.simulation.FreePorts;
+import io.raftqueue.simulation.Proxies;
 import io.raftqueue.simulation.SampleSettings;
 import io.raftqueue.simulation.TestAuthority;
 import io.raftqueue.spring.Applications.StarterOnly;
 import io.raftqueue.spring.internal.declaration.QueueConfigurer;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.Proxy;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -250,15 +250,13 @@ class ModesTest {
     void settingsReachAQueueThatWasWrittenBeforeChangeSettings() {
         RaftNode real = applications.closeLater(RaftNode.temporary());
         RaftQueue<String> orders = real.queue("orders", PayloadCodec.string());
-        Object old = Proxy.newProxyInstance(
-                getClass().getClassLoader(),
-                new Class<?>[] {RaftQueue.class},
+        Object old = Proxies.of(
+                RaftQueue.class,
                 (proxy, method, arguments) -> method.getName().equals("changeSettings")
                         ? InvocationHandler.invokeDefault(proxy, method, arguments)
                         : method.invoke(orders, arguments));
-        QueueProvider provider = (QueueProvider) Proxy.newProxyInstance(
-                getClass().getClassLoader(),
-                new Class<?>[] {QueueProvider.class},
+        QueueProvider provider = Proxies.of(
+                QueueProvider.class,
                 (proxy, method, arguments) -> method.getName().equals("queue") ? old : method.invoke(real, arguments));
         new QueueConfigurer(provider, Map.of("orders", Map.of("lease", "5m"))).ensureApplied("orders");
         assertThat(orders.settings()).containsEntry("lease", "5m");
@@ -346,10 +344,7 @@ class ModesTest {
         RaftQueue<String> mails = node.queue("mails", PayloadCodec.string());
         mails.changeSettings(Map.of("tenantMaxMessages", "1"));
         mails.send("mail", SendOptions.none().tenant("acme"));
-        var wrapper = (QueueProvider) Proxy.newProxyInstance(
-                getClass().getClassLoader(),
-                new Class<?>[] {type},
-                (proxy, method, arguments) -> method.invoke(node, arguments));
+        var wrapper = (QueueProvider) Proxies.of(type, (proxy, method, arguments) -> method.invoke(node, arguments));
         var health = new QueueHealth(wrapper, new QueueConfigurer(wrapper, Map.of()));
 
         await().atMost(Duration.ofSeconds(20))
@@ -385,9 +380,8 @@ class ModesTest {
     void aFailedNodeBreaksLivenessAndTheApplicationsOwnRefusalIsKept() throws Exception {
         RaftNode real = applications.closeLater(RaftNode.temporary());
         var status = new AtomicReference<>(status(List.of(), false));
-        RaftNode node = (RaftNode) Proxy.newProxyInstance(
-                getClass().getClassLoader(),
-                new Class<?>[] {RaftNode.class},
+        RaftNode node = Proxies.of(
+                RaftNode.class,
                 (proxy, method, arguments) ->
                         method.getName().equals("status") ? status.get() : method.invoke(real, arguments));
         var application =

@@ -9,8 +9,8 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.internal.model.spi.InternalNode;
 import io.raftqueue.pages.Page;
 import io.raftqueue.simulation.FreePorts;
+import io.raftqueue.simulation.Proxies;
 import java.io.IOException;
-import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -156,9 +156,8 @@ class ScalingTest {
                 .join("127.0.0.10:" + port)
                 .directory(directory.resolve("new"))
                 .start();
-        var wrapper = (RaftNode) Proxy.newProxyInstance(
-                getClass().getClassLoader(),
-                new Class<?>[] {RaftNode.class},
+        var wrapper = Proxies.of(
+                RaftNode.class,
                 (proxy, method, arguments) ->
                         method.getName().equals("status") ? ready : method.invoke(outside, arguments));
 
@@ -184,11 +183,10 @@ class ScalingTest {
                 .start());
         node.awaitReady(TIMEOUT);
         var announced = new AtomicBoolean();
-        var observed = (RaftNode) Proxy.newProxyInstance(
-                getClass().getClassLoader(), new Class<?>[] {InternalNode.class}, (proxy, method, arguments) -> {
-                    announced.compareAndSet(false, method.getName().equals("announceClosing"));
-                    return method.invoke(node, arguments);
-                });
+        var observed = Proxies.of(InternalNode.class, (proxy, method, arguments) -> {
+            announced.compareAndSet(false, method.getName().equals("announceClosing"));
+            return method.invoke(node, arguments);
+        });
         var application = applications.start(
                 List.of(Applications.StarterOnly.class),
                 context -> context.registerBean(

@@ -10,9 +10,9 @@ import io.micrometer.tracing.Tracer;
 import io.raftqueue.RaftNode;
 import io.raftqueue.SendOptions;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.simulation.Proxies;
 import io.raftqueue.spring.Applications.Everything;
 import io.raftqueue.spring.Applications.StarterOnly;
-import java.lang.reflect.Proxy;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
@@ -138,8 +138,7 @@ class SpringBootIntegrationTest {
         assertThat(application.getBean(QueueListeners.class)).isSameAs(listeners);
         assertThat(application.getBeansOfType(String.class)).hasSize(3);
 
-        var template = (QueueTemplate) Proxy.newProxyInstance(
-                getClass().getClassLoader(), new Class<?>[] {QueueTemplate.class}, (proxy, method, arguments) -> null);
+        var template = Proxies.of(QueueTemplate.class, (proxy, method, arguments) -> null);
         var other = applications.start(
                 List.of(StarterOnly.class),
                 beans -> beans.getBeanFactory().registerSingleton("own", template),

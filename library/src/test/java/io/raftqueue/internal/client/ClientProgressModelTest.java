@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -52,7 +52,10 @@ class ClientProgressModelTest {
     private static final byte[] LARGE_PAYLOAD = new byte[LARGE];
 
     private final List<Listener> listeners = new ArrayList<>();
+
+    @AutoClose
     private DemandSimulation world;
+
     private SimulatedClientBackend client;
     private LocalConsumers consumers;
     private long heldBytes;
@@ -129,11 +132,6 @@ class ClientProgressModelTest {
     static IntStream seeds() {
         int first = Integer.getInteger("simulation.seed", 1);
         return IntStream.range(first, first + Integer.getInteger("seeds", 8));
-    }
-
-    @AfterEach
-    void close() {
-        world.close();
     }
 
     @ParameterizedTest(name = "seed {0}")

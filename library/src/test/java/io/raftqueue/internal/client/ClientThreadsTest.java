@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -19,12 +19,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** When a request's thread runs a callback of the application itself. */
 @Timeout(30)
 class ClientThreadsTest {
+    @AutoClose
     private final ClientThreads threads = new ClientThreads("test", new Supervisor("test"));
-
-    @AfterEach
-    void close() {
-        threads.close();
-    }
 
     private static boolean offer(Runnable callback, Executor elsewhere) {
         return ((CallbackCarrier) Thread.currentThread()).tryCarry(callback, Runnable::run, elsewhere);

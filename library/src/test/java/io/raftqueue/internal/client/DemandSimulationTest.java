@@ -27,7 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -43,7 +43,9 @@ class DemandSimulationTest {
 
     private static final long FETCH_MILLIS = COMMIT_MILLIS + ROUND_TRIP_MILLIS;
 
+    @AutoClose
     private DemandSimulation world;
+
     private List<String> queues;
 
     private Client start(int seed, int nodes, int queueCount) {
@@ -59,11 +61,6 @@ class DemandSimulationTest {
         world.polls = 0;
         world.pollBytes = 0;
         return client;
-    }
-
-    @AfterEach
-    void close() {
-        world.close();
     }
 
     private void sendInTurn(int messages, long intervalMillis) {

@@ -16,20 +16,17 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** Which of two responses a client believes, and when it wakes its waiting callers. */
 class QueueStatsCacheTest {
+    @AutoClose
     private final InMemoryReplica replica = new InMemoryReplica(SingleNodeFixture.options(100));
+
     private final ReplicatedQueueStats one = afterASend();
     private final ReplicatedQueueStats two = afterASend();
     private final QueueStatsCache cache = new QueueStatsCache();
-
-    @AfterEach
-    void close() {
-        replica.close();
-    }
 
     private ReplicatedQueueStats afterASend() {
         replica.submit(new Command.Send("q", new MessageBody(new byte[1], "", Map.of(), 0, null)), 0)

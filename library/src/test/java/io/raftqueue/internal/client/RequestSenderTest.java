@@ -11,7 +11,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
  * hold its lock while it completes calls, or closing a worker could deadlock the whole client.
  */
 class RequestSenderTest {
+    @AutoClose
     private final RemoteBackend withoutServer = new RemoteBackend(
             "client",
             Duration.ofSeconds(10),
@@ -28,11 +29,6 @@ class RequestSenderTest {
             Clock.SYSTEM);
 
     private final CompletableFuture<Boolean> anotherThreadSubmitted = new CompletableFuture<>();
-
-    @AfterEach
-    void close() {
-        withoutServer.close();
-    }
 
     @Test
     void otherThreadsCanSubmitDuringASkippedCommandsCallback() {

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.internal.base.time.ForwardingClock;
 import io.raftqueue.internal.base.time.ManualClock;
+import io.raftqueue.simulation.Threads;
 import java.time.Duration;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
@@ -53,7 +54,7 @@ final class BackoffSkippingClock extends ForwardingClock {
 
     /** Closes a client or a worker, and lets the time pass for which it waits for its calls. */
     void close(AutoCloseable resource) {
-        Future<?> closed = SingleNodeFixture.runOnNewThread(() -> {
+        Future<?> closed = Threads.runOnNewThread(() -> {
             resource.close();
             return null;
         });

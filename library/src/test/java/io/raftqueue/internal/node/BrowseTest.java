@@ -24,7 +24,7 @@ import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** Tests browsing concurrently with sends and takes. */
@@ -32,14 +32,11 @@ class BrowseTest {
     private static final int WAITING = 300;
     private static final int BROWSES = 2_000;
 
+    @AutoClose
     private final SingleNodeFixture fixture = new SingleNodeFixture();
+
     private final RaftQueue<String> queue = fixture.queue();
     private final AtomicBoolean stop = new AtomicBoolean();
-
-    @AfterEach
-    void close() {
-        fixture.close();
-    }
 
     /**
      * Sends and takes in batches in the background. Sends come first, so the depth never drops below its initial value.

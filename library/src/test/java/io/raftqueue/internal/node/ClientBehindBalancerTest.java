@@ -21,6 +21,7 @@ import io.raftqueue.internal.client.http.FixedToken;
 import io.raftqueue.internal.client.http.ServerAddresses;
 import io.raftqueue.simulation.FaultProxy;
 import io.raftqueue.simulation.StubServer;
+import io.raftqueue.simulation.Threads;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -51,8 +52,7 @@ class ClientBehindBalancerTest {
     private static final String APPLY = "\r\n\r\n\2\0\1";
 
     private final SingleNodeFixture fixture = new SingleNodeFixture();
-    private final HttpAdapter http =
-            HttpAdapter.builder(fixture.node).address("localhost:0").start();
+    private final HttpAdapter http = fixture.serve();
     private final StubServer balancer = StubServer.withRule(this::forward);
     private final BackoffSkippingClock clock = new BackoffSkippingClock();
     private final AtomicInteger requests = new AtomicInteger();
@@ -76,7 +76,6 @@ class ClientBehindBalancerTest {
     void close() throws IOException {
         clock.close(client);
         balancer.close();
-        http.close();
         fixture.close();
     }
 
@@ -443,7 +442,7 @@ class ClientBehindBalancerTest {
                 1_000,
                 4_000,
                 clock)) {
-            var listed = SingleNodeFixture.runOnNewThread(impatient::queues);
+            var listed = Threads.runOnNewThread(impatient::queues);
             await().until(() -> requests.get() > 0);
             clock.advance(SHORT_TIMEOUT);
 

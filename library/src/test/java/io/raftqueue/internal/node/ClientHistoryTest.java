@@ -18,6 +18,7 @@ import io.raftqueue.internal.node.ClientHistory.Restore;
 import io.raftqueue.simulation.FaultProxy;
 import io.raftqueue.simulation.FaultProxy.Fault;
 import io.raftqueue.simulation.FreePorts;
+import io.raftqueue.simulation.Threads;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -188,9 +189,9 @@ class ClientHistoryTest {
         clients.add(client);
         for (int i = 0; i < SENDERS_PER_CLIENT; i++) {
             var sender = new Sender(client, new Random(random.nextLong()), i == 0 ? IMPATIENT : PATIENT);
-            callers.add(SingleNodeFixture.runOnNewThread(sender::run));
+            callers.add(Threads.runOnNewThread(sender::run));
         }
-        callers.add(SingleNodeFixture.runOnNewThread(() -> take(client.queue(TAKES, PayloadCodec.string()))));
+        callers.add(Threads.runOnNewThread(() -> take(client.queue(TAKES, PayloadCodec.string()))));
         workers.add(client.queue(JOBS, PayloadCodec.string()).subscribe(4, this::handle));
         for (int i = 0; i < 12; i++) { // so many demands stay on a node between polls
             workers.add(client.queue("idle" + i, PayloadCodec.string()).subscribe(1, this::handle));

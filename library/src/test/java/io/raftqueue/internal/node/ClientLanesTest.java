@@ -24,6 +24,7 @@ import io.raftqueue.internal.model.protocol.ClientRequest;
 import io.raftqueue.simulation.FaultProxy;
 import io.raftqueue.simulation.FaultProxy.Fault;
 import io.raftqueue.simulation.StubServer;
+import io.raftqueue.simulation.Threads;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -61,8 +62,7 @@ class ClientLanesTest {
     private static final Duration TICK = Duration.ofMillis(20);
 
     private final SingleNodeFixture fixture = new SingleNodeFixture(16 << 20, 1 << 20);
-    private final HttpAdapter http =
-            HttpAdapter.builder(fixture.node).address("localhost:0").start();
+    private final HttpAdapter http = fixture.serve();
     private final StubServer balancer = StubServer.withRule(this::forward);
     private final BackoffSkippingClock clock = new BackoffSkippingClock();
     private final RaftQueueClient client = WritePath.CALLER.connect(clock, balancer.address());
@@ -76,7 +76,6 @@ class ClientLanesTest {
         largeMayPass.complete(null);
         clock.close(client);
         balancer.close();
-        http.close();
         fixture.close();
     }
 
@@ -109,7 +108,7 @@ class ClientLanesTest {
     }
 
     private static <V> V onAnotherThread(Callable<V> call) throws Exception {
-        return SingleNodeFixture.runOnNewThread(call).get(20, TimeUnit.SECONDS);
+        return Threads.runOnNewThread(call).get(20, TimeUnit.SECONDS);
     }
 
     @Test
@@ -478,7 +477,7 @@ class ClientLanesTest {
         await().until(() -> fixture.queue().size() == 0);
 
         taken.cancel(false);
-        Future<?> closed = SingleNodeFixture.runOnNewThread(Executors.callable(client::close));
+        Future<?> closed = Threads.runOnNewThread(Executors.callable(client::close));
         clock.awaitPause();
         clock.advance(Duration.ofMillis(3_300));
         clock.awaitPause();

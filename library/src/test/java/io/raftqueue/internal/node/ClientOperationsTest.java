@@ -20,6 +20,7 @@ import io.raftqueue.internal.base.time.Clock;
 import io.raftqueue.internal.base.time.ManualClock;
 import io.raftqueue.internal.node.ClientOperations.FollowUp;
 import io.raftqueue.internal.node.ClientOperations.Operation;
+import io.raftqueue.simulation.Threads;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.time.Duration;
@@ -34,7 +35,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
@@ -53,16 +54,12 @@ class ClientOperationsTest {
     private static final Set<String> ACCESSORS = Set.of(
             "id", "payload", "message", "deliveryCount", "receipt", "leaseRemaining", "checkpoint", "isCancelled");
 
+    @AutoClose
     private static ReplaceableCluster shared;
 
     @BeforeAll
     static void start() {
         shared = new ReplaceableCluster();
-    }
-
-    @AfterAll
-    static void stop() {
-        shared.close();
     }
 
     private static RaftQueueClient connect(WritePath path, Clock clock) {
@@ -188,7 +185,7 @@ class ClientOperationsTest {
             assertThat(scene.queue.size()).isZero();
             shared.holdLongPolls();
             Future<Object> result =
-                    SingleNodeFixture.runOnNewThread(() -> operation.call().on(scene));
+                    Threads.runOnNewThread(() -> operation.call().on(scene));
             shared.awaitLongPolls(1);
             scene.fill(shared.replacement.node);
             Map<String, String> before = scene.contents(shared.replacement.node);

@@ -8,9 +8,8 @@ import io.raftqueue.RaftQueueClient;
 import io.raftqueue.SendOptions;
 import io.raftqueue.Subscription;
 import io.raftqueue.codec.PayloadCodec;
-import java.lang.reflect.InvocationTargetException;
+import io.raftqueue.simulation.Proxies;
 import java.lang.reflect.Method;
-import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
@@ -64,13 +63,9 @@ final class ClientScene {
 
     @SuppressWarnings("unchecked") // the proxy implements the interface of the handle
     <T> T recording(Class<? super T> type, T handle) {
-        return (T) Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, (proxy, method, arguments) -> {
+        return (T) Proxies.of(type, (proxy, method, arguments) -> {
             called.add(method);
-            try {
-                return method.invoke(handle, arguments);
-            } catch (InvocationTargetException e) {
-                throw e.getCause();
-            }
+            return Proxies.forward(handle, method, arguments);
         });
     }
 

@@ -11,6 +11,7 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.internal.model.protocol.ClientRequest;
 import io.raftqueue.simulation.StubServer;
+import io.raftqueue.simulation.Threads;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -32,8 +33,7 @@ class ClientWaitingTest {
     private static final Duration LONG = Duration.ofHours(1);
 
     private final SingleNodeFixture fixture = new SingleNodeFixture();
-    private final HttpAdapter http =
-            HttpAdapter.builder(fixture.node).address("localhost:0").start();
+    private final HttpAdapter http = fixture.serve();
     private final StubServer balancer = StubServer.withRule(this::forward);
     private final RaftQueueClient client =
             RaftQueueClient.builder().to(balancer.address()).open();
@@ -45,7 +45,6 @@ class ClientWaitingTest {
     void close() throws IOException {
         client.close();
         balancer.close();
-        http.close();
         fixture.close();
     }
 
@@ -185,11 +184,7 @@ class ClientWaitingTest {
             }
 
             await().until(() -> handled.size() == 30);
-            await().until(
-                            () -> Thread.getAllStackTraces().keySet().stream()
-                                    .filter(thread -> thread.getName().startsWith(prefix))
-                                    .count(),
-                            threads -> threads > 0 && threads <= 32);
+            await().until(() -> Threads.named(prefix).size(), threads -> threads > 0 && threads <= 32);
         }
     }
 }

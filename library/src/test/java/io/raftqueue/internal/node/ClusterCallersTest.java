@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.NodeOptions;
 import io.raftqueue.RaftQueue;
+import io.raftqueue.TestNodes;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.base.time.Clock;
 import io.raftqueue.internal.engine.replica.NodeReplicas;
@@ -32,20 +33,13 @@ class ClusterCallersTest {
     private final Queue<String> handled = new ConcurrentLinkedQueue<>();
 
     private static ReplicatedNode node(NodeReplicas cluster, int member) {
-        var options = new NodeOptions(
+        var options = TestNodes.options(
                 "node" + member,
                 Path.of("unused"),
                 new NodeOptions.Begin.Restart(),
                 "localhost:1",
-                null,
-                "",
                 Duration.ofSeconds(10),
-                1 << 20,
-                16 << 20,
-                0,
-                true,
-                false,
-                List.of());
+                true);
         return MemberNode.start(options, Clock.SYSTEM, ignored -> cluster.replica(member), 16 << 20);
     }
 

@@ -10,6 +10,7 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.RaftQueueException.Retry;
+import io.raftqueue.simulation.Threads;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -19,7 +20,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(180)
 class ClusterScenariosTest {
     /** Shared by scenarios that stop no node and leave the queue empty. */
+    @AutoClose
     private static ClusterFixture shared;
 
     @TempDir
@@ -40,17 +42,8 @@ class ClusterScenariosTest {
         shared = ClusterFixture.started(directory, 3);
     }
 
-    @AfterAll
-    static void stop() {
-        shared.close();
-    }
-
     private static FutureTask<String> taking(RaftQueue<String> queue) {
-        var task = new FutureTask<>(queue::take);
-        var thread = new Thread(task);
-        thread.setDaemon(true);
-        thread.start();
-        return task;
+        return Threads.runOnNewThread(queue::take);
     }
 
     @Test

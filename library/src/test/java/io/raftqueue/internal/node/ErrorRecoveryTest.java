@@ -15,8 +15,7 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.internal.base.time.Clock;
 import io.raftqueue.internal.client.http.ServerAddresses;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Proxy;
+import io.raftqueue.simulation.Proxies;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,17 +53,12 @@ class ErrorRecoveryTest {
     private final Set<String> handled = ConcurrentHashMap.newKeySet();
 
     private Clock failingClock() {
-        return (Clock) Proxy.newProxyInstance(
-                getClass().getClassLoader(), new Class<?>[] {Clock.class}, (proxy, method, arguments) -> {
-                    if (method.getName().equals("nanoTime") && untilError.decrementAndGet() == 0) {
-                        throw new OutOfMemoryError("injected");
-                    }
-                    try {
-                        return method.invoke(Clock.SYSTEM, arguments);
-                    } catch (InvocationTargetException e) {
-                        throw e.getCause();
-                    }
-                });
+        return Proxies.of(Clock.class, (proxy, method, arguments) -> {
+            if (method.getName().equals("nanoTime") && untilError.decrementAndGet() == 0) {
+                throw new OutOfMemoryError("injected");
+            }
+            return Proxies.forward(Clock.SYSTEM, method, arguments);
+        });
     }
 
     @AfterEach

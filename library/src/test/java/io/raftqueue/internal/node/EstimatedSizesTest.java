@@ -12,7 +12,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -21,7 +21,9 @@ class EstimatedSizesTest {
     private static final int LARGE = 200;
     private static final int LARGE_BYTES = 100_000;
 
+    @AutoClose
     private final SingleNodeFixture fixture = new SingleNodeFixture(64 << 20, LARGE_BYTES);
+
     private RaftQueue<byte[]> queue;
 
     @BeforeEach
@@ -39,11 +41,6 @@ class EstimatedSizesTest {
         }
         assertThat(queue.deadLetters().requeueFirst(LARGE)).isEqualTo(LARGE);
         assertThat(fixture.replica.queueStats("q").bytes()).isLessThan(LARGE * LARGE_BYTES / 2);
-    }
-
-    @AfterEach
-    void close() {
-        fixture.close();
     }
 
     @Test

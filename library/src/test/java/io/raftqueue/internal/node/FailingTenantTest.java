@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -25,16 +25,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** All messages of one tenant fail, on a real node. It has the first turn, and five times the messages of the other. */
 class FailingTenantTest {
+    @AutoClose
     private static final RaftNode NODE = RaftNode.temporary();
+
     private static final int GOOD = 10;
 
     private final RaftQueue<String> queue = NODE.queue(UUID.randomUUID().toString(), PayloadCodec.string());
     private final List<Long> handled = new CopyOnWriteArrayList<>();
-
-    @AfterAll
-    static void closeNode() {
-        NODE.close();
-    }
 
     @BeforeEach
     void send() {

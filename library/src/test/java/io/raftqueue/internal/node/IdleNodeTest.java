@@ -5,9 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.NodeFigure;
-import io.raftqueue.NodeOptions;
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.Role;
+import io.raftqueue.TestNodes;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.base.heap.HeapBudget;
 import io.raftqueue.internal.base.time.Clock;
@@ -78,21 +78,7 @@ class IdleNodeTest {
         for (int i = 0; i < count; i++) {
             String id = "node" + i;
             nodes.add(MemberNode.start(
-                    new NodeOptions(
-                            id,
-                            directory.resolve(id),
-                            list,
-                            addresses.get(i),
-                            null,
-                            "",
-                            TIMEOUT,
-                            1 << 20,
-                            16 << 20,
-                            0,
-                            false,
-                            false,
-                            List.of(),
-                            null),
+                    TestNodes.options(id, directory.resolve(id), list, addresses.get(i), TIMEOUT, false),
                     new TransportChoice(TestTransport.SELECTED, null),
                     new Timing(clock, Timing.DEFAULT.electionTimeout()),
                     HeapBudget.ofThisProcess(),

@@ -13,7 +13,7 @@ import io.raftqueue.internal.model.command.CommandCodec;
 import io.raftqueue.internal.node.SingleNodeFixture.AccessMode;
 import java.time.Duration;
 import java.util.concurrent.Semaphore;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,13 +23,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(60)
 class JobProgressTest {
     private final ManualClock clock = new ManualClock();
-    private final SingleNodeFixture fixture = new SingleNodeFixture(AccessMode.MEMBER, clock, 1 << 20, 1_000);
-    private final RaftQueue<String> queue = fixture.queue();
 
-    @AfterEach
-    void close() {
-        fixture.close();
-    }
+    @AutoClose
+    private final SingleNodeFixture fixture = new SingleNodeFixture(AccessMode.MEMBER, clock, 1 << 20, 1_000);
+
+    private final RaftQueue<String> queue = fixture.queue();
 
     @Test
     void progressThatAnOlderMemberCannotStoreIsLoggedAndWrittenAfterItsUpgrade() throws Exception {

@@ -33,7 +33,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -47,17 +47,14 @@ class JobsTest {
     private static final Duration LONG = Duration.ofHours(1);
     private static final SendOptions REMINDER = SendOptions.none().name("reminder-17");
 
+    @AutoClose
     private final SingleNodeFixture fixture;
+
     private final RaftQueue<String> queue;
 
     JobsTest(SingleNodeFixture.AccessMode mode) {
         fixture = new SingleNodeFixture(mode, 1 << 20, 10_000);
         queue = fixture.queue();
-    }
-
-    @AfterEach
-    void close() {
-        fixture.close();
     }
 
     private static SendOptions priority(int value) {

@@ -13,6 +13,7 @@ import io.raftqueue.internal.model.spi.InternalNode;
 import io.raftqueue.simulation.ChildJvm;
 import io.raftqueue.simulation.FaultProxy;
 import io.raftqueue.simulation.StubServer;
+import io.raftqueue.simulation.Threads;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,8 +40,7 @@ class LargeMessagesOnAClientTest {
     private final SingleNodeFixture fixture = new SingleNodeFixture(64 << 20, 1 << 20);
 
     @AutoClose
-    private final HttpAdapter http =
-            HttpAdapter.builder(fixture.node).address("localhost:0").start();
+    private final HttpAdapter http = fixture.serve();
 
     static final class Listeners {
         public static void main(String[] arguments) throws IOException, InterruptedException {
@@ -63,7 +63,7 @@ class LargeMessagesOnAClientTest {
     @ValueSource(ints = {0, 5})
     void clientWith64MegabytesDrainsTwoHundred(int spacingMillis, @TempDir Path directory) throws Exception {
         Files.writeString(directory.resolve("address"), http.address());
-        var client = SingleNodeFixture.runOnNewThread(() -> ChildJvm.run(
+        var client = Threads.runOnNewThread(() -> ChildJvm.run(
                 Listeners.class, directory, List.of("-Xmx64m", "-XX:+UseSerialGC", "-XX:+ExitOnOutOfMemoryError")));
         var service = (ClientService) ((InternalNode) fixture.node).clientService();
         await().until(() -> service.hasWaitingClients("q" + (QUEUES - 1)));

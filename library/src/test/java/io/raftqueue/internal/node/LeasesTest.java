@@ -36,7 +36,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -51,18 +51,16 @@ class LeasesTest {
     private static final Duration LONG = Duration.ofHours(1);
 
     private final AccessMode mode;
+
+    @AutoClose
     private final SingleNodeFixture fixture;
+
     private final RaftQueue<String> queue;
 
     LeasesTest(AccessMode mode) {
         this.mode = mode;
         fixture = new SingleNodeFixture(mode, 10_000, 1_000);
         queue = fixture.queue();
-    }
-
-    @AfterEach
-    void close() {
-        fixture.close();
     }
 
     @Test

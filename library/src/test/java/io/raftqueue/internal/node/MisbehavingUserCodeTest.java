@@ -25,6 +25,7 @@ import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.CommandCodec;
 import io.raftqueue.internal.node.fetch.Caller;
 import io.raftqueue.internal.node.fetch.FetchMode;
+import io.raftqueue.simulation.Threads;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.charset.StandardCharsets;
@@ -44,7 +45,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -55,14 +56,11 @@ import org.junit.jupiter.api.Timeout;
 class MisbehavingUserCodeTest {
     private static final Duration ENDLESS = Duration.ofSeconds(Long.MAX_VALUE);
 
+    @AutoClose
     private final SingleNodeFixture fixture = new SingleNodeFixture();
+
     private final RaftQueue<String> queue = fixture.queue();
     private final Set<String> handled = ConcurrentHashMap.newKeySet();
-
-    @AfterEach
-    void close() {
-        fixture.close();
-    }
 
     /** An exception whose {@code getMessage()} throws. */
     private static final class BrokenMessageException extends RuntimeException {
@@ -360,7 +358,7 @@ class MisbehavingUserCodeTest {
             handled.add(delivery.payload());
         });
         running.await();
-        FutureTask<Boolean> closing = SingleNodeFixture.runOnNewThread(() -> {
+        FutureTask<Boolean> closing = Threads.runOnNewThread(() -> {
             Thread.currentThread().interrupt();
             worker.close();
             return Thread.interrupted();
@@ -395,7 +393,7 @@ class MisbehavingUserCodeTest {
                 IntStream.range(0, 100).mapToObj(i -> "m" + i).toList());
         fixture.replica.leaderless(true);
         List<FutureTask<String>> callers = IntStream.range(0, 100)
-                .mapToObj(i -> SingleNodeFixture.runOnNewThread(() -> queue.poll(Duration.ofSeconds(3))))
+                .mapToObj(i -> Threads.runOnNewThread(() -> queue.poll(Duration.ofSeconds(3))))
                 .toList();
         fixture.replica.release();
         sent.join();
@@ -457,18 +455,10 @@ class MisbehavingUserCodeTest {
         fixture.replica.hold();
         List<CompletableFuture<Void>> waiting = IntStream.range(
                         0, 4 * Runtime.getRuntime().availableProcessors())
-                .mapToObj(i -> queue.sendAsync("m" + i).thenRun(() -> awaited(latch)))
+                .mapToObj(i -> queue.sendAsync("m" + i).thenRun(() -> Threads.waitFor(latch)))
                 .toList();
         fixture.replica.release();
         return waiting;
-    }
-
-    private static void awaited(CountDownLatch latch) {
-        try {
-            latch.await();
-        } catch (InterruptedException e) {
-            throw new IllegalStateException(e);
-        }
     }
 
     /** Every callback needs the timer, and there may be no memory for its thread later. */

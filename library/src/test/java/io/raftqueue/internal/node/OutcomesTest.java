@@ -22,7 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -39,7 +39,10 @@ class OutcomesTest {
     record Export(String url, int rows) {}
 
     private final SingleNodeFixture.AccessMode mode;
+
+    @AutoClose
     private final SingleNodeFixture fixture;
+
     private final RaftQueue<String> queue;
 
     OutcomesTest(SingleNodeFixture.AccessMode mode) {
@@ -47,11 +50,6 @@ class OutcomesTest {
         fixture = new SingleNodeFixture(mode, 1 << 20, MAX_BYTES);
         queue = fixture.queue();
         queue.changeSettings(Map.of("keepOutcomes", "1h"));
-    }
-
-    @AfterEach
-    void close() {
-        fixture.close();
     }
 
     private List<Long> send(int count) {

@@ -15,6 +15,7 @@ import io.raftqueue.StorageFullException;
 import io.raftqueue.TakenMessages;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.model.command.Command;
+import io.raftqueue.simulation.Threads;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -72,11 +73,7 @@ class PutBackTest {
     }
 
     private String handle(String message) {
-        try {
-            handlersProceed.await();
-        } catch (InterruptedException e) {
-            throw new IllegalStateException(e);
-        }
+        Threads.waitFor(handlersProceed);
         return message;
     }
 
@@ -111,7 +108,7 @@ class PutBackTest {
     void aMessageFromBeforeAPurgeDoesNotComeOutAfterIt() throws Exception {
         queue.send("old");
         takeAndCancel();
-        FutureTask<Long> purge = SingleNodeFixture.runOnNewThread(queue::purge);
+        FutureTask<Long> purge = Threads.runOnNewThread(queue::purge);
         await().until(() -> replica.heldCommands() == 2);
         replica.release();
         purge.get(60, TimeUnit.SECONDS);
@@ -374,7 +371,7 @@ class PutBackTest {
     }
 
     private FutureTask<Void> closing() {
-        return SingleNodeFixture.runOnNewThread(() -> {
+        return Threads.runOnNewThread(() -> {
             fixture.close();
             return null;
         });

@@ -19,7 +19,7 @@ import junit.framework.Test;
 import junit.framework.TestFailure;
 import junit.framework.TestResult;
 import junit.framework.TestSuite;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
 
@@ -38,14 +38,11 @@ class QueueViewSuiteTest {
     /** Queues are deleted at this count, because a node allows at most 1,000. */
     private static final int MAX_QUEUES = 200;
 
+    @AutoClose
     private static final RaftNode NODE = TestNodes.temporary();
+
     private static final List<String> QUEUES = new ArrayList<>();
     private static int created;
-
-    @AfterAll
-    static void close() {
-        NODE.close();
-    }
 
     private static Queue<String> queue(String... elements) {
         if (QUEUES.size() == MAX_QUEUES) {

@@ -9,6 +9,7 @@ import io.raftqueue.NoLeaderException;
 import io.raftqueue.QueueSettings;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.internal.node.SingleNodeFixture.AccessMode;
+import io.raftqueue.simulation.Threads;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -16,11 +17,10 @@ import java.util.NoSuchElementException;
 import java.util.Spliterator;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ArgumentsSource;
@@ -30,18 +30,16 @@ import org.junit.jupiter.params.provider.ArgumentsSource;
 @ArgumentsSource(AccessModes.class)
 class QueueViewTest {
     private final AccessMode mode;
+
+    @AutoClose
     private final SingleNodeFixture fixture;
+
     private final BlockingQueue<String> view;
 
     QueueViewTest(AccessMode mode) {
         this.mode = mode;
         fixture = new SingleNodeFixture(mode);
         view = fixture.queue().asBlockingQueue();
-    }
-
-    @AfterEach
-    void close() {
-        fixture.close();
     }
 
     private void limit(long messages) {
@@ -74,9 +72,7 @@ class QueueViewTest {
             view.put("b");
             return true;
         });
-        var thread = new Thread(putting);
-        thread.setDaemon(true);
-        thread.start();
+        Threads.startDaemon(putting);
         await().pollDelay(50, TimeUnit.MILLISECONDS).until(() -> !putting.isDone());
         assertThat(view.poll()).isEqualTo("a");
         assertThat(putting.get(60, TimeUnit.SECONDS)).isTrue();
@@ -112,7 +108,7 @@ class QueueViewTest {
         fixture.replica.hold();
         List<FutureTask<Boolean>> putting = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
-            putting.add(startTask(() -> {
+            putting.add(Threads.runOnNewThread(() -> {
                 view.put("a");
                 return true;
             }));
@@ -131,7 +127,7 @@ class QueueViewTest {
         view.add("x".repeat(60));
         List<FutureTask<Boolean>> putting = new ArrayList<>();
         for (int i = 0; i < 4; i++) {
-            putting.add(startTask(() -> {
+            putting.add(Threads.runOnNewThread(() -> {
                 view.put("y".repeat(60));
                 return true;
             }));
@@ -147,19 +143,11 @@ class QueueViewTest {
         assertThat(fixture.node.queueStats("orders").refused()).isZero();
     }
 
-    private static FutureTask<Boolean> startTask(Callable<Boolean> call) {
-        var task = new FutureTask<>(call);
-        var thread = new Thread(task);
-        thread.setDaemon(true);
-        thread.start();
-        return task;
-    }
-
     @Test
     void blockedPutFailsOnClose() {
         limit(1);
         view.add("a");
-        FutureTask<Boolean> putting = startTask(() -> {
+        FutureTask<Boolean> putting = Threads.runOnNewThread(() -> {
             view.put("b");
             return true;
         });

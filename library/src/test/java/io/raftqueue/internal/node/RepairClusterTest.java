@@ -15,6 +15,7 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.internal.engine.log.LogInspector;
 import io.raftqueue.internal.model.spi.RepairFigures;
+import io.raftqueue.simulation.TestFiles;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.RandomAccessFile;
@@ -29,11 +30,10 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import javax.management.JMException;
 import javax.management.ObjectName;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -48,6 +48,7 @@ class RepairClusterTest {
             .mapToObj(i -> "order %04d".formatted(i) + ".".repeat(100))
             .toList();
 
+    @AutoClose
     private ClusterFixture cluster;
 
     @BeforeEach
@@ -55,11 +56,6 @@ class RepairClusterTest {
         cluster = new ClusterFixture(directory, 3)
                 .with((node, builder) -> builder.diskWatermarkBytes(0).timeout(TIMEOUT))
                 .startAll();
-    }
-
-    @AfterEach
-    void stop() {
-        cluster.close();
     }
 
     private RaftQueue<String> queue(int node, String name) {
@@ -77,18 +73,14 @@ class RepairClusterTest {
     }
 
     private Path flip(int node, String text) throws IOException {
-        try (Stream<Path> files = Files.list(cluster.directory(node))) {
-            for (Path file : files.filter(name -> name.toString().endsWith(".seg"))
-                    .sorted()
-                    .toList()) {
-                int at = new String(Files.readAllBytes(file), StandardCharsets.ISO_8859_1).indexOf(text);
-                if (at >= 0) {
-                    try (var bytes = new RandomAccessFile(file.toFile(), "rw")) {
-                        bytes.seek(at);
-                        bytes.write(text.charAt(0) ^ 1);
-                    }
-                    return file;
+        for (Path file : TestFiles.list(cluster.directory(node), ".seg")) {
+            int at = new String(Files.readAllBytes(file), StandardCharsets.ISO_8859_1).indexOf(text);
+            if (at >= 0) {
+                try (var bytes = new RandomAccessFile(file.toFile(), "rw")) {
+                    bytes.seek(at);
+                    bytes.write(text.charAt(0) ^ 1);
                 }
+                return file;
             }
         }
         throw new AssertionError("no file of node " + node + " holds " + text);

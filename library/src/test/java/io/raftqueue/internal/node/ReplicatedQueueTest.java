@@ -33,7 +33,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ArgumentsSource;
@@ -44,7 +44,10 @@ import org.junit.jupiter.params.provider.ArgumentsSource;
 class ReplicatedQueueTest {
     private final List<String> full = new CopyOnWriteArrayList<>();
     private final AccessMode mode;
+
+    @AutoClose
     private final SingleNodeFixture fixture;
+
     private final RaftQueue<String> queue;
 
     ReplicatedQueueTest(AccessMode mode) {
@@ -56,11 +59,6 @@ class ReplicatedQueueTest {
             }
         });
         queue = fixture.queue();
-    }
-
-    @AfterEach
-    void close() {
-        fixture.close();
     }
 
     @Test

@@ -16,6 +16,7 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.model.command.Setting;
 import io.raftqueue.internal.model.spi.InternalNode;
 import io.raftqueue.internal.model.spi.RawQueues;
+import io.raftqueue.simulation.Threads;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.lang.management.ManagementFactory;
@@ -243,8 +244,7 @@ class ReplicatedStateMachineTest {
         } finally {
             release.complete(null);
         }
-        await().until(() -> Thread.getAllStackTraces().keySet().stream()
-                .noneMatch(thread -> thread.getName().startsWith("raftqueue-watched-listeners")));
+        await().until(() -> Threads.named("raftqueue-watched-listeners").isEmpty());
     }
 
     @ParameterizedTest
@@ -314,7 +314,7 @@ class ReplicatedStateMachineTest {
                 expected.add("q" + i + ": none to 2");
             }
             RaftQueue<byte[]> filler = first.queue("filler", PayloadCodec.bytes());
-            await().atMost(TIMEOUT).until(() -> {
+            await().until(() -> {
                 filler.sendAll(Collections.nCopies(10, new byte[1_000_000]));
                 queues(first).remove("filler");
                 queues(first).snapshot();

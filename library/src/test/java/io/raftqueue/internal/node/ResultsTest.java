@@ -15,7 +15,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -24,16 +24,13 @@ import org.junit.jupiter.api.Timeout;
 class ResultsTest {
     private static final int SERVER_LIMIT = 1_000;
 
+    @AutoClose
     private final SingleNodeFixture fixture = new SingleNodeFixture(1 << 20, SERVER_LIMIT);
+
     private final RaftQueue<String> queue = fixture.queue();
 
     ResultsTest() {
         queue.changeSettings(Map.of("keepOutcomes", "1h", "maxDeliveries", "1", "lease", "1h"));
-    }
-
-    @AfterEach
-    void close() {
-        fixture.close();
     }
 
     private <R> MessageOutcome doneWith(R result, PayloadCodec<R> codec) throws InterruptedException {

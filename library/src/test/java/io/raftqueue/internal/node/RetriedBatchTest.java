@@ -7,7 +7,7 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.PayloadCodec;
 import java.time.Duration;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -15,12 +15,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class RetriedBatchTest {
     private static final int FAILED = 10;
 
+    @AutoClose
     private final SingleNodeFixture fixture = new SingleNodeFixture(64 << 20, 1 << 20);
-
-    @AfterEach
-    void close() {
-        fixture.close();
-    }
 
     @ParameterizedTest
     @CsvSource({"200, true", "16000, true", "16000, false"})

@@ -16,9 +16,8 @@ import io.raftqueue.simulation.FaultProxy;
 import io.raftqueue.simulation.ReverseProxy;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
-import java.util.concurrent.FutureTask;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Assumptions;
 
@@ -52,7 +51,7 @@ public final class SingleNodeFixture implements AutoCloseable {
 
     public final ReplicatedNode node;
     public final InMemoryReplica replica;
-    private final @Nullable HttpAdapter http;
+    private final List<HttpAdapter> servers = new ArrayList<>();
     private final @Nullable RaftQueueClient client;
     private Runnable closeProxy = () -> {};
 
@@ -92,13 +91,10 @@ public final class SingleNodeFixture implements AutoCloseable {
                 nodeOptions -> opened[0] = new InMemoryReplica(nodeOptions, nodeClock),
                 memory);
         replica = opened[0];
-        http = mode == AccessMode.MEMBER
-                ? null
-                : HttpAdapter.builder(node).address("localhost:0").start();
-        client = http == null
+        client = mode == AccessMode.MEMBER
                 ? null
                 : new ConnectedClient(
-                        ServerAddresses.parse(List.of(route(mode, http))).all(),
+                        ServerAddresses.parse(List.of(route(mode, serve()))).all(),
                         null,
                         () -> null,
                         Duration.ofSeconds(60),
@@ -110,6 +106,13 @@ public final class SingleNodeFixture implements AutoCloseable {
     /** Returns a node whose size limits are far above those of an HTTP server in front of it. */
     public static SingleNodeFixture forLargeMessages() {
         return new SingleNodeFixture(64 << 20, 16 << 20);
+    }
+
+    /** Starts an HTTP server, which closes with this fixture. */
+    public HttpAdapter serve() {
+        HttpAdapter http = HttpAdapter.builder(node).address("localhost:0").start();
+        servers.add(http);
+        return http;
     }
 
     /** Returns the number of callers on the node that wait for a message of this queue. */
@@ -182,22 +185,13 @@ public final class SingleNodeFixture implements AutoCloseable {
         await("an extension of " + delivery).until(() -> ((LeasedMessage<?>) delivery).leaseDeadline() - target > 0);
     }
 
-    /** Starts a blocking call on a new thread. */
-    static <V> FutureTask<V> runOnNewThread(Callable<V> call) {
-        var task = new FutureTask<>(call);
-        var thread = new Thread(task);
-        thread.setDaemon(true);
-        thread.start();
-        return task;
-    }
-
     @Override
     public void close() {
         if (client != null) {
             client.close();
             closeProxy.run();
-            http.close();
         }
+        servers.forEach(HttpAdapter::close);
         node.close();
     }
 }

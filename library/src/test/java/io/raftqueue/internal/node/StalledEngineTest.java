@@ -9,6 +9,7 @@ import io.raftqueue.OverloadedException;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.simulation.Threads;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,11 +38,7 @@ class StalledEngineTest {
         queue = node.queue("orders", PayloadCodec.bytes());
         ((ReplicatedNode) node).backend.onArrival(arrived -> {
             stalls.countDown();
-            try {
-                resume.await();
-            } catch (InterruptedException e) {
-                throw new IllegalStateException(e);
-            }
+            Threads.waitFor(resume);
         });
         queue.sendAsync(new byte[1]);
         assertThat(stalls.await(60, TimeUnit.SECONDS)).isTrue();

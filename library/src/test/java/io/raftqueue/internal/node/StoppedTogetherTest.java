@@ -9,6 +9,7 @@ import io.raftqueue.Role;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.internal.model.spi.InternalNode;
+import io.raftqueue.simulation.Threads;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
@@ -60,7 +61,7 @@ class StoppedTogetherTest {
     }
 
     private static FutureTask<Boolean> closeInBackground(AutoCloseable resource) {
-        return SingleNodeFixture.runOnNewThread(() -> {
+        return Threads.runOnNewThread(() -> {
             resource.close();
             return true;
         });

@@ -9,6 +9,7 @@ import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.internal.base.time.ManualClock;
 import io.raftqueue.internal.node.SingleNodeFixture.AccessMode;
+import io.raftqueue.simulation.Threads;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -75,7 +76,7 @@ class WorkerExtensionsTest {
 
     /** Runs a call that may wait for the clock, for example before a retry. */
     private void whileAdvancing(Runnable call) throws Exception {
-        FutureTask<Object> running = SingleNodeFixture.runOnNewThread(Executors.callable(call));
+        FutureTask<Object> running = Threads.runOnNewThread(Executors.callable(call));
         advanceUntil(running::isDone);
         running.get();
     }

@@ -12,6 +12,7 @@ import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.engine.replica.LoggedLines;
 import io.raftqueue.internal.node.worker.Workers;
+import io.raftqueue.simulation.Threads;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -345,7 +346,7 @@ class WorkerFailureTest extends SingleNodeTestBase {
         });
         ended.await();
         await().until(() -> worker.running() == 0);
-        FutureTask<Void> closing = SingleNodeFixture.runOnNewThread(() -> {
+        FutureTask<Void> closing = Threads.runOnNewThread(() -> {
             worker.close();
             return null;
         });

@@ -19,6 +19,7 @@ import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.DeliveryCommand;
 import io.raftqueue.internal.model.command.Result;
 import io.raftqueue.internal.node.worker.Workers;
+import io.raftqueue.simulation.Threads;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collections;
@@ -330,7 +331,7 @@ class WorkerResilienceTest {
         queue.sendAll(Collections.nCopies(100, "m"));
         Worker worker = queue.subscribe(WorkerOptions.of(2).prefetch(50), delivery -> proceed.await());
         await().until(() -> node.queueStats("orders").leased() == 52 && worker.running() == 2);
-        var closing = SingleNodeFixture.runOnNewThread(() -> {
+        var closing = Threads.runOnNewThread(() -> {
             worker.close();
             return null;
         });

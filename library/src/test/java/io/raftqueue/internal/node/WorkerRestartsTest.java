@@ -21,7 +21,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -43,18 +43,16 @@ class WorkerRestartsTest {
     private final WorkerOptions options =
             WorkerOptions.of(1).drain(Duration.ZERO).onFailure(failures::add);
     private final Semaphore started = new Semaphore(0);
+
+    @AutoClose
     private final SingleNodeFixture fixture;
+
     private final RaftQueue<String> queue;
 
     WorkerRestartsTest(AccessMode mode) {
         fixture = new SingleNodeFixture(mode, clock, 1 << 20, 1_000);
         queue = fixture.queue();
         queue.set(SettingKey.MAX_DELIVERIES.to(2), SettingKey.LEASE.to(Duration.ofMinutes(5)));
-    }
-
-    @AfterEach
-    void close() {
-        fixture.close();
     }
 
     private void runUntilInterrupted() throws InterruptedException {

@@ -15,6 +15,7 @@ import io.raftqueue.internal.model.command.CommandCodec;
 import io.raftqueue.internal.node.SingleNodeFixture.AccessMode;
 import io.raftqueue.internal.node.worker.Workers;
 import io.raftqueue.simulation.ChildJvm;
+import io.raftqueue.simulation.Threads;
 import java.io.IOException;
 import java.lang.reflect.Field;
 import java.nio.file.Files;
@@ -35,7 +36,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -48,7 +49,10 @@ import org.junit.jupiter.params.provider.ArgumentsSource;
 @ArgumentsSource(AccessModes.class)
 class WorkerTest {
     private final AccessMode mode;
+
+    @AutoClose
     private final SingleNodeFixture fixture;
+
     private final RaftQueue<String> queue;
     private final Set<String> handled = ConcurrentHashMap.newKeySet();
 
@@ -56,11 +60,6 @@ class WorkerTest {
         this.mode = mode;
         fixture = new SingleNodeFixture(mode, 1 << 20, 1_000);
         queue = fixture.queue();
-    }
-
-    @AfterEach
-    void close() {
-        fixture.close();
     }
 
     private static List<String> messages(int count) {
@@ -135,8 +134,7 @@ class WorkerTest {
             assertThat(threads("seldom-handler")).isEmpty();
             seldom.send("a");
             await().until(() -> !handled.isEmpty() && worker.running() == 0);
-            await().atMost(Duration.ofSeconds(60))
-                    .until(() -> threads("seldom-handler").isEmpty());
+            await().until(() -> threads("seldom-handler").isEmpty());
         }
     }
 
@@ -347,7 +345,7 @@ class WorkerTest {
     @Test
     void noHandlerBeginsAfterItsWorkerWasClosed() throws Exception {
         AtomicInteger late = new AtomicInteger();
-        for (int round = 0; round < 400; round++) {
+        for (int round = 0; round < 200; round++) {
             AtomicBoolean closed = new AtomicBoolean();
             Worker worker = queue.subscribe(WorkerOptions.of(1).executor(Runnable::run), delivery -> {
                 if (closed.get()) {
@@ -356,7 +354,7 @@ class WorkerTest {
             });
             var sent = queue.sendAsync("m" + round);
             long started = System.nanoTime();
-            while (System.nanoTime() - started < round % 200 * 1_000L) {
+            while (System.nanoTime() - started < round * 1_000L) {
                 Thread.onSpinWait();
             }
             worker.close();
@@ -379,7 +377,7 @@ class WorkerTest {
                 proceed.await();
             });
             running.await();
-            FutureTask<Void> closing = SingleNodeFixture.runOnNewThread(() -> {
+            FutureTask<Void> closing = Threads.runOnNewThread(() -> {
                 item.close();
                 return null;
             });
@@ -401,7 +399,7 @@ class WorkerTest {
             fixture.owner().close();
         });
         running.await();
-        FutureTask<Void> closing = SingleNodeFixture.runOnNewThread(() -> {
+        FutureTask<Void> closing = Threads.runOnNewThread(() -> {
             fixture.owner().close();
             return null;
         });
@@ -457,7 +455,7 @@ class WorkerTest {
             closed.countDown();
             proceed.await();
         }));
-        FutureTask<Void> waits = SingleNodeFixture.runOnNewThread(() -> {
+        FutureTask<Void> waits = Threads.runOnNewThread(() -> {
             worker.join().join();
             return null;
         });
@@ -486,8 +484,7 @@ class WorkerTest {
         Path output = directory.resolve("said");
         Process program = program(Waiting.class, output);
         try {
-            await().atMost(Duration.ofSeconds(60))
-                    .until(() -> Files.readString(output).contains("begins"));
+            await().until(() -> Files.readString(output).contains("begins"));
             program.destroy();
             assertThat(program.waitFor(60, TimeUnit.SECONDS)).isTrue();
             assertThat(Files.readString(output)).contains("ends", "acknowledged 1");

@@ -6,26 +6,21 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.raftqueue.internal.base.text.HostPort;
 import io.raftqueue.internal.client.http.ServerAddress;
 import io.raftqueue.simulation.FreePorts;
+import io.raftqueue.simulation.Resources;
 import io.raftqueue.simulation.StubServer;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Tests which requests are retried, and on which server. */
 @Timeout(60)
 class ClusterClientTest {
-    private final List<StubServer> servers = new ArrayList<>();
-
-    @AfterEach
-    void stop() {
-        servers.forEach(StubServer::close);
-    }
+    @AutoClose
+    private final Resources servers = new Resources();
 
     /** Starts a server that counts requests and returns a fixed response. Status 0 closes the connection instead. */
     private HostPort server(AtomicInteger requests, int status, String body) {

@@ -2,15 +2,13 @@ package io.raftqueue.server.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.http.ServedNodeFixture;
 import io.raftqueue.server.Main;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.io.Writer;
@@ -24,8 +22,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -34,35 +30,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the message and queue commands against a real node. Each test uses its own queue. */
-class CommandsTest {
-    private static RaftNode node;
-    private static HttpAdapter http;
-
-    @BeforeAll
-    static void start() throws InterruptedException {
-        node = RaftNode.temporary();
-        node.awaitReady(Duration.ofSeconds(60));
-        http = HttpAdapter.builder(node).address("localhost:0").start();
-    }
-
-    @AfterAll
-    static void stop() {
-        http.close();
-        node.close();
-    }
-
+class CommandsTest extends ServedNodeFixture {
     private static CommandRun queue(String... arguments) {
-        return CommandRun.queue(Map.of(ServerOptions.SERVER, http.address(), "HOME", "/nonexistent"), arguments);
+        return CommandRun.against(http.address(), arguments);
     }
 
     private static CommandRun queueWithStdin(byte[] stdin, String... arguments) {
-        InputStream originalStdin = System.in;
-        System.setIn(new ByteArrayInputStream(stdin));
-        try {
-            return queue(arguments);
-        } finally {
-            System.setIn(originalStdin);
-        }
+        return CommandRun.withStdin(new ByteArrayInputStream(stdin), http.address(), arguments);
     }
 
     private static CommandRun queueWithStdin(String stdin, String... arguments) {

@@ -14,12 +14,12 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.internal.model.settings.QueueSetting;
 import io.raftqueue.jmx.QueueMXBean;
+import io.raftqueue.simulation.Proxies;
 import io.raftqueue.simulation.SampleSettings;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.lang.management.ManagementFactory;
-import java.lang.reflect.Proxy;
 import java.net.HttpURLConnection;
 import java.net.URI;
 import java.nio.file.Path;
@@ -136,10 +136,7 @@ class EverySettingTest extends ProxiedNodeFixture {
 
     @Test
     void httpOnAWrapperOfTheNode() throws IOException {
-        RaftNode wrapper = (RaftNode) Proxy.newProxyInstance(
-                getClass().getClassLoader(),
-                new Class<?>[] {RaftNode.class},
-                (proxy, method, arguments) -> method.invoke(node, arguments));
+        RaftNode wrapper = Proxies.of(RaftNode.class, (proxy, method, arguments) -> method.invoke(node, arguments));
         try (HttpAdapter http = serve(wrapper)) {
             put(http, JSON.createObjectNode().put("lease", "5m").put("rateLimit", "3/s"));
             assertThat(texts(get(http, "/queues/" + name).path("settings")))

@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.raftqueue.Message;
-import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.DeliveryCommand;
 import io.raftqueue.internal.model.command.SendingCommand;
@@ -50,12 +48,6 @@ class FlakyProxyTest extends ProxiedNodeFixture {
     private static String duplicate(String request) throws IOException {
         forward(request);
         return forward(request);
-    }
-
-    private static List<String> stored(String queue) {
-        return node.queue(queue, PayloadCodec.string()).browse(999).stream()
-                .map(Message::payload)
-                .toList();
     }
 
     private void assertLinesStoredOnce(int count) {

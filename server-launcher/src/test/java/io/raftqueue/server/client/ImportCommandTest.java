@@ -8,12 +8,11 @@ import io.raftqueue.NodeDirectory;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.SendOptions;
-import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.http.MessageLines;
+import io.raftqueue.http.ServedNodeFixture;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -21,43 +20,20 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that exported messages are imported into a running cluster without duplicates. */
-class ImportCommandTest {
-    private static RaftNode node;
-    private static HttpAdapter http;
-
+class ImportCommandTest extends ServedNodeFixture {
     @TempDir
     Path directory;
-
-    @BeforeAll
-    static void start() throws InterruptedException {
-        node = RaftNode.temporary();
-        node.awaitReady(Duration.ofSeconds(60));
-        http = HttpAdapter.builder(node).address("localhost:0").start();
-    }
-
-    @AfterAll
-    static void stop() {
-        http.close();
-        node.close();
-    }
 
     private static CommandRun imported(String lines, String... options) {
         String[] arguments = new String[options.length + 1];
         arguments[0] = "import";
         System.arraycopy(options, 0, arguments, 1, options.length);
-        InputStream originalStdin = System.in;
-        System.setIn(new ByteArrayInputStream(lines.getBytes(StandardCharsets.UTF_8)));
-        try {
-            return CommandRun.queue(Map.of(ServerOptions.SERVER, http.address(), "HOME", "/nonexistent"), arguments);
-        } finally {
-            System.setIn(originalStdin);
-        }
+        return CommandRun.withStdin(
+                new ByteArrayInputStream(lines.getBytes(StandardCharsets.UTF_8)), http.address(), arguments);
     }
 
     private static long size(String queue) {

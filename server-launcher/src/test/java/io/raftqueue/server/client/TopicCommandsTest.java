@@ -2,7 +2,6 @@ package io.raftqueue.server.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftqueue.Message;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.SendOptions;
@@ -29,12 +28,6 @@ class TopicCommandsTest extends ProxiedNodeFixture {
         if (plain) {
             onEveryRequest(request -> request.startsWith("POST /client") ? proxyResponse(404, "") : forward(request));
         }
-    }
-
-    private static List<String> stored(String queue) {
-        return node.queue(queue, PayloadCodec.string()).browse(999).stream()
-                .map(Message::payload)
-                .toList();
     }
 
     private CommandRun succeed(String... arguments) {

@@ -44,7 +44,7 @@ import javax.management.InstanceNotFoundException;
 import javax.management.MBeanOperationInfo;
 import javax.management.ObjectName;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -83,7 +83,9 @@ class SameAccessEverywhereTest {
 
     private static final String ARN = "arn:aws:sqs:us-east-1:000000000000:";
 
+    @AutoClose
     private static EveryInterface server;
+
     private static int queues;
 
     /** A queue with four messages: "a" is dead, "b" is leased, "c" is delayed and named "n", and "d" is ready. */
@@ -581,11 +583,6 @@ class SameAccessEverywhereTest {
         server = new EveryInterface(directory, grants);
         Stream.of("shop-dead", "payroll").forEach(name -> local(name).configure(settings -> settings));
         assertThat(server.http("ops", "PUT /queues/shop.fifo {\"fifo\":true}")).isEqualTo(Outcome.SERVED);
-    }
-
-    @AfterAll
-    static void stop() {
-        server.close();
     }
 
     private static RaftQueue<String> local(String name) {

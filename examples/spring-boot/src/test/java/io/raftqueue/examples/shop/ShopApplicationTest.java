@@ -21,7 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -37,6 +37,7 @@ import tools.jackson.databind.json.JsonMapper;
 /** Starts the service once, with a temporary node and an in-memory database. */
 @Timeout(value = 2, unit = TimeUnit.MINUTES)
 class ShopApplicationTest {
+    @AutoClose
     private static ConfigurableApplicationContext service;
 
     @TempDir
@@ -53,11 +54,6 @@ class ShopApplicationTest {
                 "--raftqueue.temporary=true",
                 "--spring.datasource.url=jdbc:h2:mem:shop;MODE=PostgreSQL",
                 "--management.endpoint.health.show-components=always");
-    }
-
-    @AfterAll
-    static void stop() {
-        service.close();
     }
 
     private static HttpResponse<String> request(String path, String body) throws Exception {

@@ -6,16 +6,12 @@ import static org.awaitility.Awaitility.await;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 class SupervisorTest {
+    @AutoClose
     private final Supervisor supervisor = new Supervisor("test");
-
-    @AfterEach
-    void close() {
-        supervisor.close();
-    }
 
     /** A class whose initializer ran out of memory throws this error ever after. */
     @Test

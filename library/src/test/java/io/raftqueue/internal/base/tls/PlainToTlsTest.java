@@ -22,7 +22,7 @@ import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -36,6 +36,8 @@ class PlainToTlsTest {
     private static final int NODES = 3;
 
     private final TestAuthority shop = new TestAuthority("shop");
+
+    @AutoClose
     private ClusterFixture cluster;
 
     /** Callers use another node while one is being restarted, as behind a load balancer. */
@@ -51,11 +53,6 @@ class PlainToTlsTest {
     @BeforeEach
     void open() {
         cluster = ClusterFixture.started(directory, NODES);
-    }
-
-    @AfterEach
-    void close() {
-        cluster.close();
     }
 
     private Tls certificate(int node) {
@@ -92,7 +89,7 @@ class PlainToTlsTest {
     }
 
     private void awaitNoPlaintextConnections() {
-        await().atMost(TIMEOUT).until(() -> {
+        await().until(() -> {
             double plain = 0;
             for (RaftNode node : cluster.nodes()) {
                 plain += node.status().figures().get(NodeFigure.PLAIN_CONNECTIONS.key());
@@ -118,7 +115,7 @@ class PlainToTlsTest {
         stopped = true;
         senders.forEach(CompletableFuture::join); // fails if a send did
 
-        await().atMost(TIMEOUT).untilAsserted(() -> assertThat(states()).hasSize(1));
+        await().untilAsserted(() -> assertThat(states()).hasSize(1));
         assertThat(cluster.queue(1).size()).isEqualTo(sent.get());
     }
 

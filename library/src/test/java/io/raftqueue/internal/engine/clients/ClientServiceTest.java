@@ -55,7 +55,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -83,6 +83,7 @@ class ClientServiceTest {
     private final List<Command> submitted = new ArrayList<>();
 
     /** Commands and barriers complete on the calling thread, so a response that is not done is really held. */
+    @AutoClose
     private final InMemoryReplica replica = new InMemoryReplica(options, clock) {
         @Override
         public MessageBody body(long queueUid, long id) {
@@ -119,11 +120,6 @@ class ClientServiceTest {
     private UUID cluster = CLUSTER;
     private Error submitError;
     private LongPredicate unreadable = id -> false;
-
-    @AfterEach
-    void close() {
-        replica.close();
-    }
 
     private CompletableFuture<ProtocolResponse> start(ClientRequest request) {
         return service.respond(

@@ -23,7 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** The roles that a client needs to store a result, and to read an outcome. */
@@ -32,14 +32,12 @@ class OutcomeAccessTest {
 
     private final NodeOptions options = SingleNodeFixture.options(100);
     private final ManualClock clock = new ManualClock(0);
+
+    @AutoClose
     private final InMemoryReplica replica = new InMemoryReplica(options, clock);
+
     private final ClientService service =
             new ClientService(replica, replica, options, clock.newSteppedScheduler(), Runnable::run);
-
-    @AfterEach
-    void close() {
-        replica.close();
-    }
 
     private ProtocolResponse respond(ClientRequest request, ClientRole granted) {
         return ProtocolResponse.decode(service.respond(

@@ -21,7 +21,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** A small request holds hundreds of waits, so the limits on requests do not bound their heap. */
@@ -29,19 +29,17 @@ class OutcomeRequestsTest {
     private final HeapBudget heap = new HeapBudget(8 << 20);
     private final NodeOptions options = SingleNodeFixture.options(100);
     private final ManualClock clock = new ManualClock(0);
+
+    @AutoClose
     private final InMemoryReplica replica = new InMemoryReplica(options, clock) {
         @Override
         public HeapBudget heap() {
             return heap;
         }
     };
+
     private final ClientService service =
             new ClientService(replica, replica, options, clock.newSteppedScheduler(), Runnable::run);
-
-    @AfterEach
-    void close() {
-        replica.close();
-    }
 
     private CompletableFuture<ProtocolResponse> poll(long waitMillis, CompletableFuture<Void> endWait) {
         List<OutcomeLookup> lookups =

@@ -9,6 +9,7 @@ import io.raftqueue.internal.engine.log.disk.PathFaults;
 import io.raftqueue.internal.engine.log.disk.PathFaults.Fault;
 import io.raftqueue.internal.engine.log.disk.PathFaults.Kind;
 import io.raftqueue.internal.engine.log.disk.PathFaults.Operation;
+import io.raftqueue.simulation.TestFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -87,9 +87,7 @@ class FileSystemFaultSweepTest {
         model.take(2, 0); // a snapshot needs a new entry
         model.log.sync();
         model.snapshot();
-        for (int i = 0; i < 4; i++) {
-            model.log.reclaim();
-        }
+        LogFixture.reclaim(model.log, 4);
         model.log.checkFiles();
     }
 
@@ -110,10 +108,8 @@ class FileSystemFaultSweepTest {
             PortableFiles.deleteTree(data);
         }
         Files.createDirectory(data);
-        try (Stream<Path> files = Files.list(root.resolve("original"))) {
-            for (Path file : files.toList()) {
-                Files.copy(file, data.resolve(file.getFileName()));
-            }
+        for (Path file : TestFiles.list(root.resolve("original"))) {
+            Files.copy(file, data.resolve(file.getFileName()));
         }
     }
 

@@ -3,7 +3,6 @@ package io.raftqueue.internal.engine.log;
 import static io.raftqueue.internal.model.command.Subscriptions.subscriber;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.sun.management.ThreadMXBean;
 import io.raftqueue.internal.base.wire.WireReader;
 import io.raftqueue.internal.engine.consensus.Entry;
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
@@ -20,10 +19,10 @@ import io.raftqueue.internal.model.command.StoredMessage;
 import io.raftqueue.internal.model.command.StoredState;
 import io.raftqueue.internal.model.command.Subscriber;
 import io.raftqueue.internal.model.command.Subscriptions;
+import io.raftqueue.simulation.Threads;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.util.EnumSet;
 import java.util.List;
@@ -255,10 +254,7 @@ class SharedBodiesTest {
         publishScattered(node, 8);
         node.log.reclaim();
         node.snapshot();
-        var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
-        long before = threads.getCurrentThreadAllocatedBytes();
-        node.log.reclaim();
-        assertThat(threads.getCurrentThreadAllocatedBytes() - before).isLessThan(1 << 20);
+        assertThat(Threads.allocatedBy(node.log::reclaim)).isLessThan(1 << 20);
     }
 
     /** Leaves the rare messages behind, so that they are compacted, and then drains one of their queues. */

@@ -27,7 +27,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -46,7 +46,10 @@ class PeerConnectionsTest {
     private final AtomicInteger failedThreadStarts = new AtomicInteger();
     private volatile CompletableFuture<Void> disk = CompletableFuture.completedFuture(null);
     private final AtomicInteger threadStartsToFail = new AtomicInteger();
+
+    @AutoClose
     private PeerConnections connections;
+
     private PeerPort.Listener listener;
     private int port;
 
@@ -81,11 +84,6 @@ class PeerConnectionsTest {
                 Transport.DIRECT, new HostPort("localhost", port), false, 1, null, listener, starter);
         connections.listen();
         connections.open();
-    }
-
-    @AfterEach
-    void close() {
-        connections.close();
     }
 
     private void start(Thread thread) {

@@ -46,8 +46,7 @@ import io.raftqueue.internal.model.command.Subscriber;
 import io.raftqueue.internal.model.command.Subscriptions;
 import io.raftqueue.internal.model.command.TenantStats;
 import io.raftqueue.internal.model.command.Unsubscribe;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Proxy;
+import io.raftqueue.simulation.Proxies;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -402,15 +401,10 @@ class StateModelTest {
 
         /** Returns a proxy that records all calls and forwards them. */
         private static Changes recording(List<Object> calls, Changes to) {
-            return (Changes) Proxy.newProxyInstance(
-                    Changes.class.getClassLoader(), new Class<?>[] {Changes.class}, (proxy, method, arguments) -> {
-                        calls.add(List.of(method.getName(), Arrays.asList(arguments)));
-                        try {
-                            return method.invoke(to, arguments);
-                        } catch (InvocationTargetException e) {
-                            throw e.getCause();
-                        }
-                    });
+            return Proxies.of(Changes.class, (proxy, method, arguments) -> {
+                calls.add(List.of(method.getName(), Arrays.asList(arguments)));
+                return Proxies.forward(to, method, arguments);
+            });
         }
 
         private void restoreTwin() {

@@ -42,7 +42,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -55,14 +55,11 @@ class CapacityScenariosTest {
     private static final int SPACE = 2_000_000;
     private static final int WATERMARK = 4_000_000;
 
+    @AutoClose
     private final SuppressedLogging silence = new SuppressedLogging();
+
     private final NodeScenario scenario = new NodeScenario(3);
     private long number;
-
-    @AfterEach
-    void restoreLogging() {
-        silence.close();
-    }
 
     @Test
     void smallestVoterLimitsWhatEveryMemberAcceptsEvenWhileItIsDown() {
@@ -562,7 +559,7 @@ class CapacityScenariosTest {
         }
         member.heapBytes = heap;
         scenario.nodes.start(member);
-        scenario.within(30, () -> scenario.leaderOrNull() != null);
+        scenario.awaitLeader();
         scenario.advance(2);
     }
 

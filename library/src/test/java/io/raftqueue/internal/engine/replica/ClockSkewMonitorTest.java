@@ -12,7 +12,7 @@ import io.raftqueue.internal.model.command.CommandCodec;
 import io.raftqueue.internal.model.command.MessageBody;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -21,7 +21,9 @@ import org.junit.jupiter.api.Test;
 class ClockSkewMonitorTest {
     private static final long WALL_MILLIS = 1_700_000_000_000L;
 
+    @AutoClose
     private final LoggedLines lines = new LoggedLines(ClockSkewMonitor.class);
+
     private final IsolatedCore node = new IsolatedCore();
     private final ReplicaCore core = node.start(new Begin.Join("app1:3001"));
     private long index = 2;
@@ -31,11 +33,6 @@ class ClockSkewMonitorTest {
                 core,
                 new AppendRequest(
                         1, 0, 0, 2, 0, List.of(IsolatedCore.configuration(1, false), IsolatedCore.voters(2))));
-    }
-
-    @AfterEach
-    void close() {
-        lines.close();
     }
 
     private long millis() {

@@ -11,28 +11,23 @@ import io.raftqueue.internal.engine.replica.status.DeadLetterMonitor;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.DeliveryCommand;
 import io.raftqueue.internal.model.command.MessageBody;
-import io.raftqueue.internal.model.command.QueueMetadata;
 import io.raftqueue.internal.model.command.ReplicatedQueueStats;
 import io.raftqueue.internal.model.command.Result;
-import io.raftqueue.internal.model.command.TopicStats;
+import io.raftqueue.internal.model.command.SampleStats;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class DeadLetterMonitorTest {
     private static final long SECOND = Duration.ofSeconds(1).toNanos();
 
+    @AutoClose
     private final LoggedLines lines = new LoggedLines(DeadLetterMonitor.class);
-
-    @AfterEach
-    void close() {
-        lines.close();
-    }
 
     private static Result submit(Replica replica, Command command) {
         return replica.submit(command, System.nanoTime() + 20 * SECOND).join();
@@ -69,23 +64,9 @@ class DeadLetterMonitorTest {
     }
 
     private static ReplicatedQueueStats stats(int dead, long total) {
-        return new ReplicatedQueueStats(
-                "orders",
-                1,
-                0,
-                0,
-                1,
-                1,
-                0,
-                0,
-                0,
-                0,
-                0,
-                new ReplicatedQueueStats.Deliveries(0, 0, dead, 0, 0, 0, total, 0, false, 0, 0, 0, 0, false, false),
-                ReplicatedQueueStats.Settings.INITIAL,
-                QueueMetadata.NONE,
-                List.of(),
-                TopicStats.NONE);
+        var deliveries =
+                new ReplicatedQueueStats.Deliveries(0, 0, dead, 0, 0, 0, total, 0, false, 0, 0, 0, 0, false, false);
+        return SampleStats.of("orders", 0, 0, 0, deliveries, ReplicatedQueueStats.Settings.INITIAL);
     }
 
     @Test

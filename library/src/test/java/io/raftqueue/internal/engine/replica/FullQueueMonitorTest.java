@@ -16,30 +16,25 @@ import io.raftqueue.internal.engine.replica.runtime.ReplicasFixture;
 import io.raftqueue.internal.engine.replica.status.FullQueueMonitor;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.MessageBody;
-import io.raftqueue.internal.model.command.QueueMetadata;
 import io.raftqueue.internal.model.command.ReplicatedQueueStats;
 import io.raftqueue.internal.model.command.Result;
+import io.raftqueue.internal.model.command.SampleStats;
 import io.raftqueue.internal.model.command.Setting;
-import io.raftqueue.internal.model.command.TopicStats;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class FullQueueMonitorTest {
     private static final long SECOND = Duration.ofSeconds(1).toNanos();
 
+    @AutoClose
     private final LoggedLines lines = new LoggedLines(FullQueueMonitor.class);
-
-    @AfterEach
-    void close() {
-        lines.close();
-    }
 
     private static Result submit(Replica replica, Command command) {
         return replica.submit(command, System.nanoTime() + 20 * SECOND).join();
@@ -91,23 +86,8 @@ class FullQueueMonitorTest {
     private static ReplicatedQueueStats stats(long ready, long rejected) {
         Map<Setting, Long> settings = new java.util.EnumMap<>(ReplicatedQueueStats.Settings.INITIAL.values());
         settings.put(Setting.MAX_MESSAGES, 2L);
-        return new ReplicatedQueueStats(
-                "orders",
-                1,
-                ready,
-                9 * ready,
-                1,
-                1,
-                0,
-                0,
-                0,
-                0,
-                rejected,
-                ReplicatedQueueStats.Deliveries.NONE,
-                new ReplicatedQueueStats.Settings(settings, null),
-                QueueMetadata.NONE,
-                List.of(),
-                TopicStats.NONE);
+        var limited = new ReplicatedQueueStats.Settings(settings, null);
+        return SampleStats.of("orders", ready, 9 * ready, rejected, ReplicatedQueueStats.Deliveries.NONE, limited);
     }
 
     @Test

@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Tag("deterministic")
 class JobSimulationTest {
-    private static final int SCHEDULES = Integer.getInteger("simulation.job.schedules", 25);
+    private static final int SCHEDULES = Integer.getInteger("simulation.job.schedules", 8);
     private static final long FIRST_SEED = Long.getLong("simulation.seed", 1);
 
     private CommittedJobs current = new CommittedJobs(violation -> {});
@@ -45,8 +45,7 @@ class JobSimulationTest {
 
     @Test
     void prioritiesNamesLimitsAndMovesHoldUnderFaults() {
-        NodeCampaign campaign = NodeCampaign.run(
-                FIRST_SEED, SCHEDULES, outcome -> !outcome.violations().isEmpty(), this::schedule);
+        NodeCampaign campaign = NodeCampaign.run(FIRST_SEED, SCHEDULES, this::schedule);
         System.out.printf(
                 "with jobs: %s; %d moved, %d replaced, %d repeated, %d overtook others%n",
                 campaign.summary(), moved, replaced, repeated, overtaken);

@@ -21,7 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.stream.LongStream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -38,7 +38,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 class JoinerSimulationTest {
     private static final int SEND_TIMEOUT_SECONDS = 2;
 
+    @AutoClose
     private final SuppressedLogging silence = new SuppressedLogging();
+
     private final List<CompletableFuture<Result>> sends = new ArrayList<>();
     private final SplittableRandom random;
     private final NodeScenario scenario;
@@ -59,11 +61,6 @@ class JoinerSimulationTest {
         scenario.followers().stream().limit(1).forEach(follower -> scenario.nodes.crash(follower, false));
         joiner = scenario.nodes.join(new Begin.AwaitJoin());
         joiner.sendsReports = seed / 2 % 2 == 0;
-    }
-
-    @AfterEach
-    void restoreLogging() {
-        silence.close();
     }
 
     @Test

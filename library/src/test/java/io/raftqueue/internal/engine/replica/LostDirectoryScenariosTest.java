@@ -13,14 +13,12 @@ import io.raftqueue.RaftQueueException;
 import io.raftqueue.internal.engine.replica.offline.DataFiles;
 import io.raftqueue.internal.node.ClusterFixture;
 import io.raftqueue.internal.node.TestTransport;
-import java.io.IOException;
+import io.raftqueue.simulation.TestFiles;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -145,7 +143,7 @@ class LostDirectoryScenariosTest {
                             "join(\"" + cluster.raftAddress(2) + "\")", "join(\"" + cluster.raftAddress(3) + "\")");
             assertThat(mistaken.status().failed()).isTrue();
             cluster.stop(1);
-            assertThat(names(cluster.directory(1))).containsExactly("LOCK");
+            assertThat(TestFiles.names(cluster.directory(1))).containsExactly("LOCK");
 
             cluster.startAt(1, builder -> builder.awaitJoin());
             cluster.node(leader).join("node01", cluster.raftAddress(1), TIMEOUT).join();
@@ -198,12 +196,12 @@ class LostDirectoryScenariosTest {
             awaitVoters(cluster.node(1), 2);
             cluster.startAt(2, builder -> builder.join(cluster.raftAddress(1)));
             for (int node : new int[] {1, 3}) {
-                await().atMost(TIMEOUT).until(() -> cluster.node(node).status().failed());
+                await().until(() -> cluster.node(node).status().failed());
                 assertThat(cluster.node(node).status().lastError())
                         .contains(ClusterFixture.id(node) + " belongs to cluster "
                                 + cluster.node(2).status().clusterId());
                 cluster.stop(node);
-                assertThat(names(cluster.directory(node))).containsExactly("LOCK");
+                assertThat(TestFiles.names(cluster.directory(node))).containsExactly("LOCK");
             }
         }
     }
@@ -226,15 +224,9 @@ class LostDirectoryScenariosTest {
             RaftNode mistaken = cluster.bootstrap();
             cluster.start(2, builder -> builder);
             cluster.start(3, builder -> builder);
-            await().atMost(TIMEOUT).until(() -> mistaken.status().failed());
+            await().until(() -> mistaken.status().failed());
             assertThat(mistaken.status().lastError())
                     .contains("node01 belongs to cluster", "empty it, and start it without bootstrap()");
-        }
-    }
-
-    private static List<String> names(Path directory) throws IOException {
-        try (Stream<Path> all = Files.list(directory)) {
-            return all.map(path -> String.valueOf(path.getFileName())).toList();
         }
     }
 

@@ -77,6 +77,11 @@ final class NodeCampaign {
         return c;
     }
 
+    /** As above, on one thread and without reports of progress. */
+    static NodeCampaign run(long firstSeed, int schedules, LongFunction<NodeSchedule> schedule) {
+        return run(firstSeed, schedules, outcome -> !outcome.violations().isEmpty(), schedule);
+    }
+
     static NodeCampaign run(
             long firstSeed,
             int schedules,

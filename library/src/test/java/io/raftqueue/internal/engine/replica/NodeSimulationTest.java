@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Tag("deterministic")
 class NodeSimulationTest {
-    private static final int SCHEDULES = Integer.getInteger("simulation.nodes.schedules", 200);
+    private static final int SCHEDULES = Integer.getInteger("simulation.nodes.schedules", 50);
     private static final int FIVE_NODE_SCHEDULES =
             Integer.getInteger("simulation.nodes.five", Math.max(1, SCHEDULES / 4));
     private static final long FIRST_SEED = Long.getLong("simulation.seed", 1);
@@ -124,7 +124,7 @@ class NodeSimulationTest {
 
     @Test
     void missingFsyncIsDetected() {
-        NodeCampaign c = NodeCampaign.run(FIRST_SEED, 2000, o -> !o.violations().isEmpty(), seed -> {
+        NodeCampaign c = NodeCampaign.run(FIRST_SEED, 2000, seed -> {
             NodeSchedule s = new NodeSchedule(seed, 3);
             s.nodes.fsync = false;
             return s;

@@ -6,14 +6,12 @@ import static org.awaitility.Awaitility.await;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.internal.engine.replica.offline.DataFiles;
 import io.raftqueue.internal.node.ClusterFixture;
-import java.io.IOException;
-import java.nio.file.Files;
+import io.raftqueue.simulation.TestFiles;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -45,7 +43,7 @@ class RestoredBackupsScenariosTest {
         int[] lost = {follower, leader};
         for (int node : lost) { // the leader last, so that its backup lacks the next term
             cluster.kill(node);
-            copy(cluster.directory(node), backup(node));
+            TestFiles.copy(cluster.directory(node), backup(node));
             cluster.awaitLeader();
             cluster.start(node).awaitReady(TIMEOUT);
         }
@@ -61,10 +59,10 @@ class RestoredBackupsScenariosTest {
         }
         for (int node : lost) {
             DataFiles.delete(cluster.directory(node));
-            copy(backup(node), cluster.directory(node));
+            TestFiles.copy(backup(node), cluster.directory(node));
         }
         // Terms are derived from the start time in seconds, and no real restore is as fast as this test.
-        await().atMost(TIMEOUT).until(() -> Instant.now().getEpochSecond() > term);
+        await().until(() -> Instant.now().getEpochSecond() > term);
         cluster.start(follower);
         cluster.start(leader);
         cluster.awaitLeader();
@@ -80,14 +78,6 @@ class RestoredBackupsScenariosTest {
         return directory.resolve("backup" + node);
     }
 
-    private static void copy(Path from, Path to) throws IOException {
-        try (Stream<Path> files = Files.walk(from)) {
-            for (Path file : files.toList()) {
-                Files.copy(file, to.resolve(from.relativize(file).toString()));
-            }
-        }
-    }
-
     /** Only the third member still has the writes acknowledged since the backups. */
     @ParameterizedTest(name = "snapshot {0}, {1} messages since")
     @CsvSource({"false,0", "false,40", "true,3", "true,40"
@@ -96,7 +86,7 @@ class RestoredBackupsScenariosTest {
         try (var cluster = ClusterFixture.started(directory.resolve("live"), 3)) {
             restoreTwo(cluster, wroteSnapshot, sentAfterwards);
             cluster.start(survivor);
-            await().atMost(TIMEOUT).until(() -> cluster.node(survivor).status().failed());
+            await().until(() -> cluster.node(survivor).status().failed());
             assertThat(cluster.node(survivor).status().lastError())
                     .contains("restored from older copies")
                     .contains("start this server with an empty one");
@@ -114,7 +104,7 @@ class RestoredBackupsScenariosTest {
             cluster.kill(empty);
             cluster.kill(copied);
             DataFiles.delete(cluster.directory(copied));
-            copy(backup(copied), cluster.directory(copied));
+            TestFiles.copy(backup(copied), cluster.directory(copied));
             DataFiles.delete(cluster.directory(empty));
             cluster.start(copied);
             cluster.start(survivor);
@@ -135,21 +125,17 @@ class RestoredBackupsScenariosTest {
             int follower = cluster.follower();
             cluster.queue(follower).send("before");
             cluster.stop(follower);
-            copy(cluster.directory(follower), backup(follower));
+            TestFiles.copy(cluster.directory(follower), backup(follower));
             cluster.start(follower).awaitReady(TIMEOUT);
             for (int i = 0; i < 30; i++) {
                 cluster.queue(follower).send("after " + i);
             }
             cluster.stop(follower);
             DataFiles.delete(cluster.directory(follower));
-            copy(backup(follower), cluster.directory(follower));
+            TestFiles.copy(backup(follower), cluster.directory(follower));
             cluster.start(follower);
-            await().atMost(TIMEOUT)
-                    .until(() -> cluster.node(follower)
-                            .status()
-                            .notReady()
-                            .toString()
-                            .contains("older copy"));
+            await().until(() ->
+                    cluster.node(follower).status().notReady().toString().contains("older copy"));
             assertThat(cluster.node(follower).status().notReady().toString())
                     .contains("stop it, and start it with an empty directory");
             cluster.queue(cluster.awaitLeader()).send("the others go on");

@@ -11,7 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -30,16 +30,12 @@ class StaleCommandLineScenariosTest {
     @TempDir
     Path directory;
 
+    @AutoClose
     private ClusterFixture cluster;
 
     @BeforeEach
     void choosePorts() {
         cluster = new ClusterFixture(directory, 5);
-    }
-
-    @AfterEach
-    void stopAll() {
-        cluster.close();
     }
 
     private void startThreeNodes() throws Exception {
@@ -56,9 +52,8 @@ class StaleCommandLineScenariosTest {
     }
 
     private static void awaitReason(RaftNode node, String... parts) {
-        await().atMost(TIMEOUT)
-                .untilAsserted(() ->
-                        assertThat(String.join("", node.status().notReady())).contains(parts));
+        await().untilAsserted(() ->
+                assertThat(String.join("", node.status().notReady())).contains(parts));
     }
 
     /** The cluster still contacts the node every second, so no new join request is needed. */

@@ -8,6 +8,7 @@ import io.raftqueue.NodeOptions;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.SendOptions;
+import io.raftqueue.TestNodes;
 import io.raftqueue.Transport;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.base.heap.HeapBudget;
@@ -93,20 +94,13 @@ class TooLittleHeapTest {
     }
 
     private RaftNode open(ManualClock clock) {
-        var options = new NodeOptions(
+        var options = TestNodes.options(
                 "node01",
                 directory.resolve("data"),
                 new NodeOptions.Begin.Standalone(),
                 ReplicasFixture.freeAddresses(1).get(0),
-                null,
-                "",
                 Duration.ofSeconds(100),
-                1 << 20,
-                16 << 20,
-                0,
-                true,
-                false,
-                List.of());
+                true);
         var timing = new Timing(clock, Timing.DEFAULT.electionTimeout());
         var transport = new TransportChoice(Transport.DIRECT, null);
         return MemberNode.start(options, transport, timing, HeapBudget.ofThisProcess(), 0);

@@ -5,15 +5,14 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import com.sun.management.ThreadMXBean;
 import io.raftqueue.Metric;
 import io.raftqueue.QueueStats;
-import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.http.ServedNodeFixture;
 import io.raftqueue.internal.model.spi.InternalNode;
 import io.raftqueue.jmx.NodeBeans;
+import io.raftqueue.simulation.Threads;
 import java.lang.management.ManagementFactory;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -26,33 +25,21 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import javax.management.MBeanServer;
 import javax.management.ObjectName;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Monitoring a node with many queues: idle ones cost no work, and long lists are complete. */
 @Tag("slow")
-class ManyQueuesTest {
+class ManyQueuesTest extends ServedNodeFixture {
     private static final int QUEUES = 950;
-
-    private static RaftNode node;
-    private static HttpAdapter http;
 
     @BeforeAll
     static void start() {
-        node = RaftNode.temporary();
-        http = HttpAdapter.builder(node).address("localhost:0").start();
         IntStream.range(0, QUEUES)
                 .mapToObj(i -> queue("tenant-" + i).sendAsync("a"))
                 .toList()
                 .forEach(CompletableFuture::join);
-    }
-
-    @AfterAll
-    static void stop() {
-        http.close();
-        node.close();
     }
 
     private static RaftQueue<String> queue(String name) {
@@ -61,12 +48,9 @@ class ManyQueuesTest {
 
     /** Returns the bytes that the task allocates once it has seen the queues. */
     private static long allocatedBy(Runnable task) {
-        var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
         task.run();
         task.run();
-        long before = threads.getCurrentThreadAllocatedBytes();
-        task.run();
-        return threads.getCurrentThreadAllocatedBytes() - before;
+        return Threads.allocatedBy(task);
     }
 
     private static HttpResponse<String> get(String path) throws Exception {

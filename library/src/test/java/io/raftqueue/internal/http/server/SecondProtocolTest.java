@@ -17,7 +17,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -31,7 +30,9 @@ class SecondProtocolTest {
     @AutoClose
     private final SingleNodeFixture fixture = new SingleNodeFixture();
 
+    @AutoClose
     private UndertowServer server;
+
     private String sender;
     private String browser;
 
@@ -54,11 +55,6 @@ class SecondProtocolTest {
                 Set.of(),
                 new AccessControl(new CurrentAccess(access), null, false),
                 List.of(new RestApi(fixture.node), xml));
-    }
-
-    @AfterEach
-    void stop() {
-        server.close();
     }
 
     private String post(String path, int bytes, String... headers) throws IOException {

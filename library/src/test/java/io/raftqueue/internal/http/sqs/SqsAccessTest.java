@@ -1,5 +1,6 @@
 package io.raftqueue.internal.http.sqs;
 
+import static io.raftqueue.http.RawHttp.assertStatus;
 import static io.raftqueue.internal.http.sqs.SqsCluster.assertFails;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -28,7 +29,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -52,7 +53,10 @@ class SqsAccessTest {
     private static final Map<String, String> TOKENS = new HashMap<>();
 
     private static Path file;
+
+    @AutoClose
     private static SqsCluster cluster;
+
     private static String address;
     private static SqsClient admin;
 
@@ -72,11 +76,6 @@ class SqsAccessTest {
         cluster = new SqsCluster(3, file);
         address = cluster.address(cluster.follower());
         admin = client("admin");
-    }
-
-    @AfterAll
-    static void stop() {
-        cluster.close();
     }
 
     private static SqsClient client(String name) {
@@ -180,13 +179,13 @@ class SqsAccessTest {
         assertFails("RequestThrottled", slow::listQueues);
         // Celery exits if a receive gets a 403.
         String form = "Action=ReceiveMessage&QueueUrl=q";
-        assertThat(RawHttp.once(
-                                address,
-                                "POST / HTTP/1.1",
-                                signed("slow", "/", form, Duration.ZERO, FORM),
-                                form.getBytes(UTF_8))
-                        .status())
-                .isEqualTo(503);
+        assertStatus(
+                503,
+                RawHttp.once(
+                        address,
+                        "POST / HTTP/1.1",
+                        signed("slow", "/", form, Duration.ZERO, FORM),
+                        form.getBytes(UTF_8)));
     }
 
     private static String get(String target, List<String> headers) throws IOException {

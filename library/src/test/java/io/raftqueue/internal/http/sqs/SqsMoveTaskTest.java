@@ -10,7 +10,7 @@ import io.raftqueue.codec.PayloadCodec;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -24,7 +24,9 @@ class SqsMoveTaskTest {
     private static final String INVALID = "InvalidParameterValue";
     private static final String NOT_FOUND = "ResourceNotFoundException";
 
+    @AutoClose
     private final SqsCluster cluster = new SqsCluster(1, null);
+
     private final SqsClient sqs = cluster.client(1);
 
     @BeforeEach
@@ -36,11 +38,6 @@ class SqsMoveTaskTest {
             queue(name).leaseAsync(WAIT).join().reject("failed");
         }
         await().atMost(WAIT).until(() -> queue("dead").size() == 2);
-    }
-
-    @AfterEach
-    void stop() {
-        cluster.close();
     }
 
     private RaftQueue<String> queue(String name) {

@@ -20,7 +20,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -41,7 +41,9 @@ import software.amazon.awssdk.services.sqs.model.SendMessageResponse;
 class SqsSdkTest {
     private static final String INVALID = "InvalidParameterValue";
 
+    @AutoClose
     private static SqsCluster cluster;
+
     private static SqsClient sqs;
     private static RaftNode node;
 
@@ -53,11 +55,6 @@ class SqsSdkTest {
         int follower = cluster.follower();
         sqs = cluster.client(follower);
         node = cluster.nodes.node(follower);
-    }
-
-    @AfterAll
-    static void stop() {
-        cluster.close();
     }
 
     private static String create(String queue, Map<String, String> attributes) {

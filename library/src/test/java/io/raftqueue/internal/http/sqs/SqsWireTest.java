@@ -1,5 +1,6 @@
 package io.raftqueue.internal.http.sqs;
 
+import static io.raftqueue.http.RawHttp.assertStatus;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -23,7 +24,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import javax.xml.parsers.DocumentBuilderFactory;
 import javax.xml.xpath.XPathFactory;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -35,6 +36,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class SqsWireTest {
     private static final String FORM = "Content-Type: application/x-www-form-urlencoded; charset=utf-8";
 
+    @AutoClose
     private static SqsCluster cluster;
 
     private final String name = "q-" + UUID.randomUUID();
@@ -45,15 +47,9 @@ class SqsWireTest {
         cluster = new SqsCluster(1, null);
     }
 
-    @AfterAll
-    static void stop() {
-        cluster.close();
-    }
-
     @BeforeEach
     void createQueue() throws IOException {
-        assertThat(post("/", "Action=CreateQueue&QueueName=" + name, FORM).status())
-                .isEqualTo(200);
+        assertStatus(200, post("/", "Action=CreateQueue&QueueName=" + name, FORM));
     }
 
     private static RawResponse post(String path, String body, String... headers) throws IOException {
@@ -136,7 +132,7 @@ class SqsWireTest {
                     List.of(FORM),
                     form.replace("E.", "SendMessageBatchRequestEntry.").getBytes(UTF_8));
 
-            assertThat(sent.status()).as(sent.text()).isEqualTo(200);
+            assertStatus(200, sent);
             assertThat(xpath(sent, "//SendMessageBatchResultEntry/Id")).isEqualTo("fits");
             assertThat(xpath(sent, "//BatchResultErrorEntry[Id='large' and Code='InvalidParameterValue']/Message"))
                     .contains("1002 bytes", "maxMessageBytes");
@@ -159,7 +155,7 @@ class SqsWireTest {
     void badFormGetsAnErrorAndStoresNothing(String form, String code) throws Exception {
         RawResponse response = query(form);
 
-        assertThat(response.status()).isEqualTo(400);
+        assertStatus(400, response);
         assertThat(xpath(response, "/ErrorResponse/Error[Type='Sender']/Code")).isEqualTo(code);
         assertThat(response.head()).anyMatch(line -> line.startsWith("x-amzn-RequestId: "));
         assertThat(sent()).isZero();
@@ -179,7 +175,7 @@ class SqsWireTest {
     void badJsonGetsAnErrorAndStoresNothing(String body) throws IOException {
         RawResponse response = json("SendMessage", body);
 
-        assertThat(response.status()).isEqualTo(400);
+        assertStatus(400, response);
         assertThat(response.text()).startsWith("{\"__type\":\"com.amazonaws.sqs#");
         assertThat(sent()).isZero();
     }
@@ -222,12 +218,10 @@ class SqsWireTest {
 
     @Test
     void unknownFieldsAreIgnored() throws IOException {
-        assertThat(json("SendMessage", "{\"New\":[{\"MessageBody\":1}],\"DelaySeconds\":null,\"MessageBody\":\"a\"}")
-                        .status())
-                .isEqualTo(200);
-        assertThat(query("Version=2012-11-05&New.1.A=b&Action=SendMessage&MessageBody=a")
-                        .status())
-                .isEqualTo(200);
+        assertStatus(
+                200,
+                json("SendMessage", "{\"New\":[{\"MessageBody\":1}],\"DelaySeconds\":null,\"MessageBody\":\"a\"}"));
+        assertStatus(200, query("Version=2012-11-05&New.1.A=b&Action=SendMessage&MessageBody=a"));
     }
 
     @Test
@@ -247,9 +241,7 @@ class SqsWireTest {
             assertThat(post("/", "hello=Action", header).text()).contains("urn:raftqueue:not-applied:method");
             assertThat(post(path, "hello", header).text()).contains("urn:raftqueue:not-applied:not-found");
         }
-        assertThat(post("/queues/" + name + "/messages", "Action=PurgeQueue", FORM)
-                        .status())
-                .isEqualTo(201);
+        assertStatus(201, post("/queues/" + name + "/messages", "Action=PurgeQueue", FORM));
         assertThat(get("/?a=b").text()).isEqualTo(get("/").text());
     }
 
@@ -270,7 +262,7 @@ class SqsWireTest {
                 .isEqualTo("a ébc");
         assertThat(received.head()).contains("Cache-Control: no-store");
         assertThat(xpath(get(path + "?Action=ListQueues"), "//Code")).isEqualTo("InvalidAction");
-        assertThat(get(path).status()).isEqualTo(404);
+        assertStatus(404, get(path));
         assertThat(get(path).text()).contains("<UnknownOperationException");
     }
 
@@ -289,7 +281,7 @@ class SqsWireTest {
         for (String target : List.of(path + "?", "/?QueueUrl=" + name + "&")) {
             RawResponse response = get(target + "Action=SendMessage&MessageBody=a", headers.split("\\|"));
 
-            assertThat(response.status()).isEqualTo(403);
+            assertStatus(403, response);
         }
         assertThat(sent()).isZero();
     }
@@ -316,10 +308,8 @@ class SqsWireTest {
     void pagesOfOtherSitesCannotSend() throws IOException {
         String origin = "Origin: https://other.example";
 
-        assertThat(post(path, "Action=SendMessage&MessageBody=a", FORM, origin).status())
-                .isEqualTo(403);
-        assertThat(post(path + "?Action=SendMessage&MessageBody=a", "", origin).status())
-                .isEqualTo(403);
+        assertStatus(403, post(path, "Action=SendMessage&MessageBody=a", FORM, origin));
+        assertStatus(403, post(path + "?Action=SendMessage&MessageBody=a", "", origin));
         assertThat(json("SendMessage", "{\"MessageBody\":\"a\"}", origin).text())
                 .contains("#AccessDenied");
         assertThat(sent()).isZero();
@@ -336,7 +326,7 @@ class SqsWireTest {
         try (var client = new RawHttp(cluster.address(1))) {
             client.write(longPoll());
             client.socket.shutdownOutput();
-            assertThat(client.read().status()).isEqualTo(408);
+            assertStatus(408, client.read());
         }
         json("SendMessage", "{\"MessageBody\":\"a\"}");
 
@@ -369,7 +359,7 @@ class SqsWireTest {
                 var client = new RawHttp(closing.address())) {
             String request = longPoll().replace("\r\n\r\n", "\r\nExpect: 100-continue\r\n\r\n");
             client.write(request.substring(0, request.indexOf('{')));
-            assertThat(client.read(true).status()).isEqualTo(100); // the server has admitted the request
+            assertStatus(100, client.read(true)); // the server has admitted the request
             client.write(request.substring(request.indexOf('{')));
 
             closing.close();
@@ -413,9 +403,7 @@ class SqsWireTest {
                         .fieldNames())
                 .toIterable()
                 .containsExactly("ResponseMetadata");
-        assertThat(get(path + "?Action=PurgeQueue", accept, "Sec-Fetch-Site: cross-site")
-                        .status())
-                .isEqualTo(403);
+        assertStatus(403, get(path + "?Action=PurgeQueue", accept, "Sec-Fetch-Site: cross-site"));
     }
 
     @Test

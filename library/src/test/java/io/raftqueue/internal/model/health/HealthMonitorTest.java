@@ -3,7 +3,6 @@ package io.raftqueue.internal.model.health;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.sun.management.ThreadMXBean;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.SendOptions;
@@ -13,7 +12,7 @@ import io.raftqueue.internal.base.time.SkippingClock;
 import io.raftqueue.internal.member.MemberNode;
 import io.raftqueue.internal.model.spi.InternalNode;
 import io.raftqueue.internal.node.ClusterFixture;
-import java.lang.management.ManagementFactory;
+import io.raftqueue.simulation.Threads;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -163,7 +162,7 @@ class HealthMonitorTest {
     @Tag("slow")
     void idleQueuesWithMovedDeadLettersAreRarelyChecked() throws InterruptedException {
         moveDeadLetters(200);
-        assertThat(allocatedBy(() -> run(60)) / 60)
+        assertThat(Threads.allocatedBy(() -> run(60)) / 60)
                 .as("a check of one queue takes 20,000 bytes")
                 .isLessThan(200 * 2_000);
     }
@@ -234,17 +233,10 @@ class HealthMonitorTest {
                 .hasSize(queues);
 
         clock.skip(Duration.ofSeconds(1));
-        assertThat(allocatedBy(health::tick)).isLessThan(4L * queues);
-        assertThat(allocatedBy(tracker::check))
+        assertThat(Threads.allocatedBy(health::tick)).isLessThan(4L * queues);
+        assertThat(Threads.allocatedBy(tracker::check))
                 .as("the stats of each queue alone take 160 bytes")
                 .isLessThan(64L * queues);
         assertThat(rounds).isZero();
-    }
-
-    private static long allocatedBy(Runnable task) {
-        var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
-        long before = threads.getCurrentThreadAllocatedBytes();
-        task.run();
-        return threads.getCurrentThreadAllocatedBytes() - before;
     }
 }

@@ -2,12 +2,12 @@ package io.raftqueue.server.client.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftqueue.RaftNode;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.http.ServedNodeFixture;
 import io.raftqueue.internal.engine.log.BackupReader;
 import io.raftqueue.server.client.CommandRun;
 import io.raftqueue.simulation.StubServer;
+import io.raftqueue.simulation.TestFiles;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -15,12 +15,8 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
-import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -30,35 +26,17 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** {@code queue backup} and {@code queue members} against one node. */
 @Timeout(120)
-class OperatorCommandsTest {
-    private static RaftNode node;
-    private static HttpAdapter http;
-
+class OperatorCommandsTest extends ServedNodeFixture {
     @TempDir
     private Path directory;
 
     @BeforeAll
-    static void start() throws InterruptedException {
-        node = RaftNode.temporary();
-        http = HttpAdapter.builder(node).address("localhost:0").start();
-        node.awaitReady(Duration.ofSeconds(30));
+    static void send() {
         node.queue("orders", PayloadCodec.string()).sendAll(List.of("a", "b", "c"));
     }
 
-    @AfterAll
-    static void close() {
-        http.close();
-        node.close();
-    }
-
     private static CommandRun queue(String... arguments) {
-        return CommandRun.queue(Map.of("RAFTQUEUE_SERVER", http.address(), "HOME", "/nonexistent"), arguments);
-    }
-
-    private List<String> files() throws IOException {
-        try (Stream<Path> files = Files.list(directory)) {
-            return files.map(file -> file.getFileName().toString()).sorted().toList();
-        }
+        return CommandRun.against(http.address(), arguments);
     }
 
     @Test
@@ -71,7 +49,7 @@ class OperatorCommandsTest {
 
         assertThat(backup.code()).as(backup.err()).isZero();
         assertThat(backup.out()).contains("\"messages\":3", "shop.backup");
-        assertThat(files()).containsExactly("shop.backup");
+        assertThat(TestFiles.names(directory)).containsExactly("shop.backup");
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
                 .isEqualTo("rw-------");
         try (InputStream written = Files.newInputStream(file)) {
@@ -88,7 +66,7 @@ class OperatorCommandsTest {
 
         assertThat(queue("backup", directory.toString(), "--keep=2").code()).isZero();
 
-        assertThat(files()).hasSize(3).contains("other.backup", "raftqueue-20200103T000000Z.backup");
+        assertThat(TestFiles.names(directory)).hasSize(3).contains("other.backup", "raftqueue-20200103T000000Z.backup");
         assertThat(queue("backup", directory.resolve("x").toString(), "--keep=2")
                         .code())
                 .isEqualTo(2);
@@ -104,7 +82,7 @@ class OperatorCommandsTest {
         try (BackupFile other = BackupFile.create(running)) {
             assertThat(queue("backup", directory.toString()).code()).isZero();
 
-            assertThat(files()).hasSize(2).contains(running.getFileName() + ".part");
+            assertThat(TestFiles.names(directory)).hasSize(2).contains(running.getFileName() + ".part");
             var complete = new ByteArrayOutputStream();
             node.backup(complete);
             other.write(new ByteArrayInputStream(complete.toByteArray()));
@@ -117,7 +95,7 @@ class OperatorCommandsTest {
 
         assertThat(queue("backup", directory.toString(), "--keep=1").code()).isZero();
 
-        assertThat(files())
+        assertThat(TestFiles.names(directory))
                 .singleElement()
                 .asString()
                 .startsWith("raftqueue-20")
@@ -144,7 +122,7 @@ class OperatorCommandsTest {
             assertThat(shorter.code()).isEqualTo(1);
             assertThat(shorter.err()).contains("not a complete backup (it is truncated, at byte");
         }
-        assertThat(files()).containsExactly("shop.backup");
+        assertThat(TestFiles.names(directory)).containsExactly("shop.backup");
         assertThat(file).hasContent("an older one");
     }
 

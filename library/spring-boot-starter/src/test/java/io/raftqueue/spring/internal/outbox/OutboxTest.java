@@ -24,6 +24,7 @@ import io.raftqueue.codec.EncodedPayload;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.simulation.FreePorts;
+import io.raftqueue.simulation.Proxies;
 import io.raftqueue.spring.Applications;
 import io.raftqueue.spring.Applications.StarterOnly;
 import io.raftqueue.spring.QueueListener;
@@ -31,9 +32,7 @@ import io.raftqueue.spring.QueueTemplate;
 import io.raftqueue.spring.ReleasedStarterTest;
 import io.raftqueue.spring.internal.declaration.QueueConfigurer;
 import java.io.IOException;
-import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
-import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
@@ -482,12 +481,12 @@ class OutboxTest {
 
     @Test
     void anApplicationStartsOnAnUnsupportedDatabase() {
-        DatabaseMetaData oracle = stub(DatabaseMetaData.class, (proxy, method, arguments) -> "Oracle");
+        DatabaseMetaData oracle = Proxies.of(DatabaseMetaData.class, (proxy, method, arguments) -> "Oracle");
         DataSource database = new DelegatingDataSource(dataSource) {
             @Override
             public Connection getConnection() throws SQLException {
                 Connection real = super.getConnection();
-                return stub(
+                return Proxies.of(
                         Connection.class,
                         (proxy, method, arguments) ->
                                 method.getName().equals("getMetaData") ? oracle : method.invoke(real, arguments));
@@ -876,8 +875,8 @@ class OutboxTest {
         for (String queue : List.of("silent", "other")) {
             table.insert(queue, new EncodedPayload(new byte[] {'x'}, "text/plain"), NONE.key(queue));
         }
-        RaftQueue<?> silent = stub(RaftQueue.class, (proxy, method, arguments) -> response);
-        QueueProvider provider = stub(
+        RaftQueue<?> silent = Proxies.of(RaftQueue.class, (proxy, method, arguments) -> response);
+        QueueProvider provider = Proxies.of(
                 QueueProvider.class,
                 (proxy, method, arguments) -> arguments[0].equals("silent") ? silent : method.invoke(node, arguments));
         var relay = new OutboxRelay(
@@ -895,10 +894,6 @@ class OutboxTest {
         await().until(() -> rows("queue = 'other'") == 0);
         assertThat(rows("queue = 'silent' AND error IS NULL")).isEqualTo(1);
         assertThat(other.size()).isEqualTo(1);
-    }
-
-    private static <T> T stub(Class<T> type, InvocationHandler handler) {
-        return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
     }
 
     @Test

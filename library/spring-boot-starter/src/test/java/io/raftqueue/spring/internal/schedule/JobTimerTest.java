@@ -12,15 +12,15 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.StaleDeliveryException;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.simulation.Proxies;
 import io.raftqueue.spring.Warnings;
-import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -31,6 +31,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class JobTimerTest {
     private static final Instant NOON = Instant.parse("2030-01-10T12:00:00Z");
     private static final String OWNER = "Billing.bill of shop";
+
+    @AutoClose
     private static final RaftNode NODE = RaftNode.temporary();
 
     @RegisterExtension
@@ -40,11 +42,6 @@ class JobTimerTest {
     private final RaftQueue<Instant> runs = NODE.queue(job, JobTimer.TICKS);
     private final RaftQueue<String> timers = NODE.queue(job + JobTimer.QUEUE_SUFFIX, PayloadCodec.string());
     private Instant now = NOON;
-
-    @AfterAll
-    static void closeNode() {
-        NODE.close();
-    }
 
     private JobTimer start(String cron) {
         var instance = new JobTimer(NODE, job, new Schedule(cron, "UTC"), () -> now, OWNER);
@@ -97,19 +94,15 @@ class JobTimerTest {
     @Test
     void instancesThatStartTogetherCreateOneTimer() throws Exception {
         var leased = new AtomicReference<Delivery<String>>();
-        Object overtaken = Proxy.newProxyInstance(
-                getClass().getClassLoader(), new Class<?>[] {RaftQueue.class}, (proxy, method, arguments) -> {
-                    Object result = method.invoke(timers, arguments);
-                    if (method.getName().equals("find") && result == null) {
-                        start("@daily");
-                        leased.set(leaseTimer());
-                    }
-                    return result;
-                });
-        var provider = (QueueProvider) Proxy.newProxyInstance(
-                getClass().getClassLoader(),
-                new Class<?>[] {QueueProvider.class},
-                (proxy, method, arguments) -> overtaken);
+        Object overtaken = Proxies.of(RaftQueue.class, (proxy, method, arguments) -> {
+            Object result = method.invoke(timers, arguments);
+            if (method.getName().equals("find") && result == null) {
+                start("@daily");
+                leased.set(leaseTimer());
+            }
+            return result;
+        });
+        var provider = Proxies.of(QueueProvider.class, (proxy, method, arguments) -> overtaken);
 
         new JobTimer(provider, job, new Schedule("@daily", "UTC"), () -> now, OWNER).renew();
 

@@ -17,6 +17,7 @@ import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.simulation.FreePorts;
+import io.raftqueue.simulation.Proxies;
 import io.raftqueue.spring.Applications;
 import io.raftqueue.spring.Applications.StarterOnly;
 import io.raftqueue.spring.QueueListener;
@@ -27,7 +28,6 @@ import io.raftqueue.spring.Warnings;
 import io.raftqueue.spring.WorkerOptionsCustomizer;
 import io.raftqueue.spring.internal.support.SetupException;
 import io.raftqueue.testing.TestClock;
-import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.Year;
@@ -182,21 +182,17 @@ class QueueScheduledTest {
     void aJobHasNoDefaultMaxRunUnlessItIsInterruptedThen(boolean interrupts, Duration maxRun) {
         var options = new AtomicReference<WorkerOptions>();
         RaftNode node = applications.closeLater(RaftNode.temporary());
-        QueueProvider recording = (QueueProvider) Proxy.newProxyInstance(
-                getClass().getClassLoader(), new Class<?>[] {QueueProvider.class}, (provider, call, parameters) -> {
-                    Object result = call.invoke(node, parameters);
-                    return !(result instanceof RaftQueue<?> queue)
-                            ? result
-                            : Proxy.newProxyInstance(
-                                    getClass().getClassLoader(),
-                                    new Class<?>[] {RaftQueue.class},
-                                    (proxy, method, arguments) -> {
-                                        if (method.getName().equals("subscribe")) {
-                                            options.set((WorkerOptions) arguments[0]);
-                                        }
-                                        return method.invoke(queue, arguments);
-                                    });
-                });
+        QueueProvider recording = Proxies.of(QueueProvider.class, (provider, call, parameters) -> {
+            Object result = call.invoke(node, parameters);
+            return !(result instanceof RaftQueue<?> queue)
+                    ? result
+                    : Proxies.of(RaftQueue.class, (proxy, method, arguments) -> {
+                        if (method.getName().equals("subscribe")) {
+                            options.set((WorkerOptions) arguments[0]);
+                        }
+                        return method.invoke(queue, arguments);
+                    });
+        });
         applications.start(
                 List.of(Plain.class, StarterOnly.class),
                 beans -> {

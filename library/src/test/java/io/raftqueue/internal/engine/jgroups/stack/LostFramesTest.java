@@ -19,7 +19,7 @@ import org.jgroups.Message;
 import org.jgroups.protocols.TCP;
 import org.jgroups.stack.Protocol;
 import org.jgroups.stack.ProtocolStack;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -33,6 +33,7 @@ class LostFramesTest {
     @TempDir
     Path directory;
 
+    @AutoClose
     private ClusterFixture cluster;
 
     /** Loses the first transmission of each such frame, as a network may. */
@@ -62,11 +63,6 @@ class LostFramesTest {
         cluster.nodes().forEach(node -> ClusterFixture.awaitVoters(node, 3));
         cluster.queue(1).send("first", SendOptions.none().priority(5)); // needs the format level of each member
         assertThat(cluster.queue(2).take()).isEqualTo("first");
-    }
-
-    @AfterEach
-    void close() {
-        cluster.close();
     }
 
     private void start(boolean lossy, int... nodes) throws Exception {

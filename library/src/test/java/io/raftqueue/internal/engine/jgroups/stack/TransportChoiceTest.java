@@ -25,7 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -41,16 +41,12 @@ class TransportChoiceTest {
     @TempDir
     Path directory;
 
+    @AutoClose
     private ClusterFixture cluster;
 
     @BeforeEach
     void choosePorts() {
         cluster = new ClusterFixture(directory, 3).with((node, builder) -> builder.timeout(Stacks.TIMEOUT));
-    }
-
-    @AfterEach
-    void close() {
-        cluster.close();
     }
 
     private static Transport other(Transport transport) {

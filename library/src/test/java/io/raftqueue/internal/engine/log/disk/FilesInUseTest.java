@@ -8,7 +8,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
@@ -21,7 +21,9 @@ class FilesInUseTest {
     @TempDir
     Path directory;
 
+    @AutoClose
     private NioDirectory disk;
+
     private Path segment;
 
     @BeforeEach
@@ -29,11 +31,6 @@ class FilesInUseTest {
         disk = NioDirectory.open(directory);
         disk.create("segment").close();
         segment = directory.resolve("segment");
-    }
-
-    @AfterEach
-    void close() {
-        disk.close();
     }
 
     private void changeInode() throws IOException {

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.internal.engine.replica.CoreProbe;
 import io.raftqueue.internal.model.backend.OpenCall;
+import io.raftqueue.simulation.Threads;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -49,8 +50,7 @@ class CloseWhileDiskHangsTest {
     void unblockAndAwaitClose() {
         disk.complete(null);
         await().atMost(Duration.ofSeconds(50))
-                .until(() -> Thread.getAllStackTraces().keySet().stream()
-                        .noneMatch(thread -> thread.getName().startsWith("raftqueue-close-hanging")));
+                .until(() -> Threads.named("raftqueue-close-hanging").isEmpty());
     }
 
     /** A backup waits for such a snapshot without a deadline. */

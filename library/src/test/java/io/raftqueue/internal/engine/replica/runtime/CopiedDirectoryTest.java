@@ -5,11 +5,10 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.MemberStatus;
 import io.raftqueue.NodeOptions.Begin;
+import io.raftqueue.simulation.TestFiles;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -21,14 +20,6 @@ class CopiedDirectoryTest {
     @TempDir
     Path directory;
 
-    private static void copy(Path from, Path to) throws IOException {
-        try (Stream<Path> files = Files.walk(from)) {
-            for (Path file : files.toList()) {
-                Files.copy(file, to.resolve(from.relativize(file).toString()));
-            }
-        }
-    }
-
     @Test
     @Tag("gate")
     void copyIsRejectedAndOriginalKeepsMembership() throws IOException {
@@ -36,7 +27,7 @@ class CopiedDirectoryTest {
             int copied = cluster.follower();
             String id = cluster.replica(copied).id();
             cluster.stop(copied);
-            copy(directory.resolve(id), directory.resolve("copy"));
+            TestFiles.copy(directory.resolve(id), directory.resolve("copy"));
             cluster.start(copied);
             await().until(() -> cluster.replica(copied).status().ready());
             String address = address(cluster, copied, id);

@@ -27,7 +27,7 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.jgroups.raft.RaftHandle;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -36,7 +36,9 @@ import org.junit.jupiter.api.io.TempDir;
 /** Whatever epoch and serial a {@code setAsync} batch has, its messages are stored and the node keeps running. */
 @Timeout(60)
 class HandleBatchesTest {
+    @AutoClose
     private RaftNode node;
+
     private RaftQueue<String> queue;
     private RaftHandle handle;
 
@@ -71,11 +73,6 @@ class HandleBatchesTest {
             }
         });
         newest = CommandCodec.decode(batches.get(batches.size() - 1));
-    }
-
-    @AfterEach
-    void close() {
-        node.close();
     }
 
     private static Command send(String text) {

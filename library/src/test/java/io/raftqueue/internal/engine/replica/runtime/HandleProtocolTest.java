@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.Role;
 import io.raftqueue.internal.model.command.Command;
+import io.raftqueue.simulation.Threads;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -46,9 +47,7 @@ class HandleProtocolTest {
     }
 
     private static long raftThreads() {
-        return Thread.getAllStackTraces().keySet().stream()
-                .filter(thread -> thread.getName().startsWith("raftqueue-raft-" + ID))
-                .count();
+        return Threads.named("raftqueue-raft-" + ID).size();
     }
 
     @Test

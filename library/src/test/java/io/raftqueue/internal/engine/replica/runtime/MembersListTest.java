@@ -7,15 +7,14 @@ import io.raftqueue.MemberStatus;
 import io.raftqueue.RaftNode;
 import io.raftqueue.internal.engine.replica.LoggedLines;
 import io.raftqueue.internal.node.ClusterFixture;
-import java.io.IOException;
+import io.raftqueue.simulation.TestFiles;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.channels.ServerSocketChannel;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -30,25 +29,12 @@ class MembersListTest {
     @TempDir
     Path directory;
 
+    @AutoClose
     private ClusterFixture production;
 
     @BeforeEach
     void start() {
         production = ClusterFixture.started(directory.resolve("production"), 3);
-    }
-
-    @AfterEach
-    void stop() {
-        production.close();
-    }
-
-    private static void copy(Path from, Path to) throws IOException {
-        Files.createDirectories(to);
-        try (Stream<Path> files = Files.list(from)) {
-            for (Path file : files.toList()) {
-                Files.copy(file, to.resolve(file.getFileName()));
-            }
-        }
     }
 
     private static Stream<String> addresses(RaftNode node) {
@@ -64,14 +50,13 @@ class MembersListTest {
                 var third = ServerSocketChannel.open()) {
             third.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), production.port(3)))
                     .configureBlocking(false);
-            copy(production.directory(1), staging.directory(1));
-            copy(production.directory(2), staging.directory(2));
+            TestFiles.copy(production.directory(1), staging.directory(1));
+            TestFiles.copy(production.directory(2), staging.directory(2));
 
             for (int start = 0; start < 2; start++) {
                 RaftNode first = staging.start(1);
-                await().atMost(TIMEOUT)
-                        .untilAsserted(() -> assertThat(first.status().notReady())
-                                .anyMatch(reason -> reason.contains(production.raftAddress(3) + " (")));
+                await().untilAsserted(() -> assertThat(first.status().notReady())
+                        .anyMatch(reason -> reason.contains(production.raftAddress(3) + " (")));
                 staging.start(2).awaitReady(TIMEOUT);
                 first.awaitReady(TIMEOUT);
                 assertThat(addresses(first))
@@ -111,8 +96,7 @@ class MembersListTest {
 
             String remedy = "queue members remove node02";
             assertThat(log.drain()).singleElement().asString().contains("WARN", "node02, node03", remedy);
-            await().atMost(TIMEOUT)
-                    .untilAsserted(
+            await().untilAsserted(
                             () -> assertThat(node.status().notReady()).anyMatch(reason -> reason.contains(remedy)));
         }
     }

@@ -1,9 +1,9 @@
 package io.raftqueue.internal.engine.replica.runtime;
 
 import io.raftqueue.NodeListener;
-import io.raftqueue.NodeOptions;
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.RaftNodeBuilder;
+import io.raftqueue.TestNodes;
 import io.raftqueue.internal.base.heap.HeapBudget;
 import io.raftqueue.internal.engine.replica.ReplicaFacade;
 import io.raftqueue.internal.model.command.Command;
@@ -58,20 +58,8 @@ public final class ReplicasFixture extends ClusterFixture {
     static RunningReplica start(
             String id, Path directory, Begin begin, String raftAddress, List<NodeListener> listeners, Timing timing) {
         return new RunningReplica(
-                new NodeOptions(
-                        id,
-                        directory,
-                        begin,
-                        raftAddress,
-                        null,
-                        "",
-                        Duration.ofSeconds(10),
-                        1 << 20,
-                        16 << 20,
-                        0,
-                        true,
-                        false,
-                        listeners),
+                TestNodes.options(id, directory, begin, raftAddress, Duration.ofSeconds(10), true)
+                        .withListeners(listeners),
                 new TransportChoice(TestTransport.SELECTED, null),
                 timing,
                 HeapBudget.ofThisProcess(),
