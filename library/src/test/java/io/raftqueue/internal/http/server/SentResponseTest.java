@@ -5,10 +5,10 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.http.RawHttp;
 import io.raftqueue.internal.base.text.HostPort;
-import io.raftqueue.internal.http.json.ProblemJson;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.auth.AccessControl;
 import io.raftqueue.internal.http.auth.Permission;
+import io.raftqueue.internal.http.json.ProblemJson;
 import io.raftqueue.internal.node.SingleNodeFixture;
 import java.io.IOException;
 import java.lang.ref.WeakReference;
