@@ -56,7 +56,7 @@ class CapacityScenariosTest {
     private static final int WATERMARK = 4_000_000;
 
     @AutoClose
-    private final SuppressedLogging silence = new SuppressedLogging();
+    final SuppressedLogging silence = new SuppressedLogging();
 
     private final NodeScenario scenario = new NodeScenario(3);
     private long number;

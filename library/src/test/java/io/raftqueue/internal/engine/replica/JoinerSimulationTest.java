@@ -39,7 +39,7 @@ class JoinerSimulationTest {
     private static final int SEND_TIMEOUT_SECONDS = 2;
 
     @AutoClose
-    private final SuppressedLogging silence = new SuppressedLogging();
+    final SuppressedLogging silence = new SuppressedLogging();
 
     private final List<CompletableFuture<Result>> sends = new ArrayList<>();
     private final SplittableRandom random;

@@ -63,7 +63,7 @@ class TransientFaultSweepTest {
     }
 
     @AutoClose
-    private final SuppressedLogging silence = new SuppressedLogging();
+    final SuppressedLogging silence = new SuppressedLogging();
 
     static Stream<Arguments> sweeps() {
         String selected = System.getProperty("sweep.only", "");

@@ -37,7 +37,7 @@ class AckPacingTest {
 
         queue.runFor(ROUND_TRIP.multipliedBy(ROUNDS));
 
-        assertThat(queue.acked - ackedBefore).isGreaterThan((concurrency - 1) * ROUNDS * 8L / 10);
+        assertThat(queue.acked - ackedBefore).isGreaterThan((concurrency - 1L) * ROUNDS * 8 / 10);
         assertThat(worker.leaseRequests + worker.ackCommands - commandsBefore)
                 .as("they still share one ack and one lease")
                 .isLessThanOrEqualTo(2 * ROUNDS);
