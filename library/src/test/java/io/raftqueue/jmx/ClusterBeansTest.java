@@ -73,6 +73,8 @@ class ClusterBeansTest {
                     server.getAttribute(name(leader), "LogBytes").equals(logFiles(cluster.directory(leader))));
             assertThat(server.invoke(name(leader), "snapshot", null, null).toString())
                     .matches("a snapshot up to entry [1-9]\\d* is on disk");
+
+            assertEveryAttributeIsReadWithin50MillisecondsWithoutAMajority(cluster, leader);
         }
         assertThat(server.queryNames(new ObjectName("io.raftqueue:*"), null)).isEmpty();
     }
@@ -86,32 +88,27 @@ class ClusterBeansTest {
         }
     }
 
-    @Test
-    void withoutAMajorityEveryAttributeIsReadWithin50Milliseconds() throws Exception {
-        try (var cluster = ClusterFixture.started(directory, 3)) {
-            int leader = cluster.awaitLeader();
-            cluster.queue(leader).send("a");
-            await().until(() -> server.isRegistered(orders(leader)));
-            for (int node = 1; node <= 3; node++) {
-                if (node != leader) {
-                    cluster.kill(node);
-                }
+    private void assertEveryAttributeIsReadWithin50MillisecondsWithoutAMajority(ClusterFixture cluster, int leader)
+            throws Exception {
+        for (int node = 1; node <= 3; node++) {
+            if (node != leader) {
+                cluster.kill(node);
             }
-            var slowest = new ArrayList<Map.Entry<String, Long>>();
-            for (ObjectName bean : List.of(name(leader), orders(leader))) {
-                for (var attribute : server.getMBeanInfo(bean).getAttributes()) {
-                    long best = Long.MAX_VALUE; // the best of three, to ignore pauses of the machine
-                    for (int i = 0; i < 3; i++) {
-                        long start = System.nanoTime();
-                        server.getAttribute(bean, attribute.getName());
-                        best = Math.min(best, TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start));
-                    }
-                    slowest.add(Map.entry(attribute.getName(), best));
-                }
-            }
-            assertThat(slowest).hasSizeGreaterThan(30).allMatch(read -> read.getValue() < 50);
-            await().until(() -> server.getAttribute(name(leader), "Ready").equals(false));
         }
+        var slowest = new ArrayList<Map.Entry<String, Long>>();
+        for (ObjectName bean : List.of(name(leader), orders(leader))) {
+            for (var attribute : server.getMBeanInfo(bean).getAttributes()) {
+                long best = Long.MAX_VALUE; // the best of three, to ignore pauses of the machine
+                for (int i = 0; i < 3; i++) {
+                    long start = System.nanoTime();
+                    server.getAttribute(bean, attribute.getName());
+                    best = Math.min(best, TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start));
+                }
+                slowest.add(Map.entry(attribute.getName(), best));
+            }
+        }
+        assertThat(slowest).hasSizeGreaterThan(30).allMatch(read -> read.getValue() < 50);
+        await().until(() -> server.getAttribute(name(leader), "Ready").equals(false));
     }
 
     @Test

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.stream.Collectors;
@@ -90,6 +91,22 @@ class NodeBeansTest {
         }
     }
 
+    private void sendAndAwaitBean(String... payloads) {
+        lone.queue().sendAll(List.of(payloads));
+        await().until(() -> names().contains(ORDERS));
+    }
+
+    /** Returns the node's notifications from now on, without those about problems. */
+    private BlockingQueue<Notification> listenToNode() throws Exception {
+        var notifications = new LinkedBlockingQueue<Notification>();
+        server.addNotificationListener(
+                new ObjectName(NODE),
+                (event, handback) -> notifications.add(event),
+                event -> !event.getType().startsWith("io.raftqueue.problem."),
+                null);
+        return notifications;
+    }
+
     private Object attribute(String bean, String name) throws Exception {
         return server.getAttribute(new ObjectName(bean), name);
     }
@@ -128,8 +145,7 @@ class NodeBeansTest {
 
     @Test
     void statsAreNumeric() throws Exception {
-        lone.queue().sendAll(List.of("a", "b"));
-        await().until(() -> names().contains(ORDERS));
+        sendAndAwaitBean("a", "b");
         assertThat(attribute(ORDERS, "Depth")).isEqualTo(2L);
         assertThat(attribute(ORDERS, "Bytes")).isEqualTo(2L);
         assertThat(attribute(ORDERS, "Sent")).isEqualTo(2L);
@@ -158,8 +174,7 @@ class NodeBeansTest {
 
     @Test
     void poisonMessageIsInspectedAndRequeued() throws Exception {
-        lone.queue().sendAll(List.of("a", "b"));
-        await().until(() -> names().contains(ORDERS));
+        sendAndAwaitBean("a", "b");
         invoke(ORDERS, "changeSetting", "maxDeliveries", "1");
         invoke(ORDERS, "changeSetting", "lease", "2m");
         lone.queue().lease().nack("no such customer");
@@ -190,8 +205,7 @@ class NodeBeansTest {
 
     @Test
     void ackRateCountsWorkers() throws Exception {
-        lone.queue().sendAll(List.of("a", "b"));
-        await().until(() -> names().contains(ORDERS));
+        sendAndAwaitBean("a", "b");
         assertThat(attribute(ORDERS, "AcknowledgedPerSecond")).isEqualTo(0.0);
         lone.queue().lease().ack();
         assertThat((double) attribute(ORDERS, "AcknowledgedPerSecond")).isPositive();
@@ -215,12 +229,7 @@ class NodeBeansTest {
     /** The node raises one event when the change is appended, and another when it is committed. */
     @Test
     void aChangeOfMembersIsNotifiedOnce() throws Exception {
-        var notifications = new LinkedBlockingQueue<Notification>();
-        server.addNotificationListener(
-                new ObjectName(NODE),
-                (notification, handback) -> notifications.add(notification),
-                event -> !event.getType().startsWith("io.raftqueue.problem."),
-                null);
+        BlockingQueue<Notification> notifications = listenToNode();
         NodeListener events = lone.replica.listener();
         events.membersChanged(lone.node.status().members());
         events.membersChanged(lone.node.status().members());
@@ -231,8 +240,7 @@ class NodeBeansTest {
 
     @Test
     void operationsTakeEffect() throws Exception {
-        lone.queue().sendAll(List.of("a", "b"));
-        await().until(() -> names().contains(ORDERS));
+        sendAndAwaitBean("a", "b");
         assertThat((Object[]) invoke(ORDERS, "browse", 1)).hasSize(1);
         assertThat(invoke(ORDERS, "changeSetting", "maxMessages", "3"))
                 .isEqualTo("maxMessages of queue orders is 3 now, on all members");
@@ -250,8 +258,7 @@ class NodeBeansTest {
 
     @Test
     void deadLettersAndQueueCanBeDeleted() throws Exception {
-        lone.queue().sendAll(List.of("a", "b"));
-        await().until(() -> names().contains(ORDERS));
+        sendAndAwaitBean("a", "b");
         lone.queue().lease().reject("no such customer");
         assertThat(invoke(ORDERS, "purgeDead")).isEqualTo(1L);
         assertThat(attribute(ORDERS, "Depth")).isEqualTo(1L);
@@ -261,8 +268,7 @@ class NodeBeansTest {
 
     @Test
     void settingsAreShownInInputFormat() throws Exception {
-        lone.queue().send("a");
-        await().until(() -> names().contains(ORDERS));
+        sendAndAwaitBean("a");
         invoke(ORDERS, "changeSetting", "lease", "120s");
         TabularData settings = (TabularData) attribute(ORDERS, "Settings");
         assertThat(settings.get(new Object[] {"lease"}).get("value")).isEqualTo("2m");
@@ -271,8 +277,7 @@ class NodeBeansTest {
 
     @Test
     void concurrentSettingChangesBothApply() throws Exception {
-        lone.queue().send("a");
-        await().until(() -> names().contains(ORDERS));
+        sendAndAwaitBean("a");
         lone.replica.hold();
         var threads = Executors.newFixedThreadPool(2);
         var messages = threads.submit(() -> invoke(ORDERS, "changeSetting", "maxMessages", "300"));
@@ -288,8 +293,7 @@ class NodeBeansTest {
 
     @Test
     void attributesDoNotBlockWithoutMajority() throws Exception {
-        lone.queue().send("a");
-        await().until(() -> names().contains(ORDERS));
+        sendAndAwaitBean("a");
         lone.replica.leaderless(true);
         lone.replica.hold();
         long start = System.nanoTime();
@@ -305,8 +309,7 @@ class NodeBeansTest {
 
     @Test
     void everythingIsDescribedAndConsolesCanInvokeEverything() throws Exception {
-        lone.queue().send("a");
-        await().until(() -> names().contains(ORDERS));
+        sendAndAwaitBean("a");
         for (String bean : List.of(NODE, ORDERS)) {
             MBeanInfo info = server.getMBeanInfo(new ObjectName(bean));
             assertThat(info.getDescription()).contains(" ").doesNotContain("Information on");
@@ -326,8 +329,7 @@ class NodeBeansTest {
     /** A console passes null or an empty string for a field that was left empty. */
     @Test
     void everyOperationNamesMissingArgument() throws Exception {
-        lone.queue().send("a");
-        await().until(() -> names().contains(ORDERS));
+        sendAndAwaitBean("a");
         for (String bean : List.of(NODE, ORDERS)) {
             for (var operation : server.getMBeanInfo(new ObjectName(bean)).getOperations()) {
                 for (int i = 0; i < operation.getSignature().length; i++) {
@@ -365,15 +367,9 @@ class NodeBeansTest {
 
     @Test
     void eventsAreNotifications() throws Exception {
-        var notifications = new LinkedBlockingQueue<Notification>();
-        server.addNotificationListener(
-                new ObjectName(NODE),
-                (notification, handback) -> notifications.add(notification),
-                event -> !event.getType().startsWith("io.raftqueue.problem."),
-                null);
+        BlockingQueue<Notification> notifications = listenToNode();
         lone.node.configureQueue("orders", new io.raftqueue.QueueSettings(1, 0)).join();
-        lone.queue().send("a");
-        await().until(() -> names().contains(ORDERS));
+        sendAndAwaitBean("a");
         var queueNotifications = new LinkedBlockingQueue<Notification>();
         server.addNotificationListener(
                 new ObjectName(ORDERS), (notification, handback) -> queueNotifications.add(notification), null, null);
@@ -412,8 +408,7 @@ class NodeBeansTest {
     @Test
     @Tag("gate")
     void consoleNeedsNoLibraryClasses() throws Exception {
-        lone.queue().sendAll(List.of("a", "b"));
-        await().until(() -> names().contains(ORDERS));
+        sendAndAwaitBean("a", "b");
         JMXConnectorServer connector = JMXConnectorServerFactory.newJMXConnectorServer(
                 new JMXServiceURL("service:jmx:rmi://localhost"), null, server);
         connector.start();
@@ -480,8 +475,7 @@ class NodeBeansTest {
     @Test
     void extendedTimeToLiveSavesStoredMessages() throws Exception {
         lone.queue().changeSettings(Map.of("timeToLive", "1h"));
-        lone.queue().send("a");
-        await().until(() -> names().contains(ORDERS));
+        sendAndAwaitBean("a");
         assertThatThrownBy(() -> invoke(ORDERS, "extendTimeToLive", "long")).hasMessageContaining("timeToLive");
 
         invoke(ORDERS, "extendTimeToLive", " 3h");

@@ -37,6 +37,11 @@ class RedriveBeanTest {
             assertThat(bean.cancelRedrive(1)).contains("CANCELLED, 1 redriven");
             assertThatThrownBy(() -> bean.cancelRedrive(2)).hasMessageContaining("no running or recent redrive 2");
             assertThat(orders.poll()).isEqualTo("a");
+
+            // A console cannot deserialize an exception of this library.
+            assertThatThrownBy(() -> QueueBeans.of(node, "deleted").redrive(0))
+                    .isExactlyInstanceOf(IllegalArgumentException.class)
+                    .hasNoCause();
         }
     }
 }

@@ -34,6 +34,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** What a client retries, under which numbers, and when it may say that a command was not applied. */
 class CommandRetriesTest extends ScriptedClientFixture {
@@ -385,5 +386,19 @@ class CommandRetriesTest extends ScriptedClientFixture {
         open().respond(SENT);
 
         assertFails(omitted, IllegalStateException.class);
+    }
+
+    /** The proxy may have sent a copy to another node, so a new session could store the message a second time. */
+    @ParameterizedTest
+    @EnumSource(names = {"OUT_OF_ORDER", "UNAVAILABLE"})
+    void sendThatIsRejectedBehindAProxyDoesNotMoveToANewSession(Kind rejection) throws Exception {
+        first.proxied = true;
+        var sent = submit(SEND);
+        open().reject(0, rejection);
+
+        ScriptedServer retried = rejection == Kind.OUT_OF_ORDER ? first : second;
+        retried.next(Apply.class).respond(new Result.Refused(Result.Refusal.NO_SUCH_SESSION));
+
+        assertFails(sent, OutcomeUnknownException.class);
     }
 }

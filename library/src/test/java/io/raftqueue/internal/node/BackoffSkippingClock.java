@@ -1,11 +1,11 @@
 package io.raftqueue.internal.node;
 
+import static io.raftqueue.internal.node.SingleNodeFixture.closeOnNewThread;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.internal.base.time.ForwardingClock;
 import io.raftqueue.internal.base.time.ManualClock;
-import io.raftqueue.simulation.Threads;
 import java.time.Duration;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
@@ -54,10 +54,7 @@ final class BackoffSkippingClock extends ForwardingClock {
 
     /** Closes a client or a worker, and lets the time pass for which it waits for its calls. */
     void close(AutoCloseable resource) {
-        Future<?> closed = Threads.runOnNewThread(() -> {
-            resource.close();
-            return null;
-        });
+        Future<?> closed = closeOnNewThread(resource);
         await().until(() -> {
             advance(Duration.ofSeconds(1));
             return closed.isDone();

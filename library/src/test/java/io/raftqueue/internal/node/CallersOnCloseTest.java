@@ -140,6 +140,7 @@ class CallersOnCloseTest extends SingleNodeTestBase {
         assertThatThrownBy(waiter::join).hasCauseInstanceOf(ClosedException.class);
         assertThatThrownBy(() -> taker.get(60, TimeUnit.SECONDS)).hasCauseInstanceOf(ClosedException.class);
         assertThatThrownBy(queue::poll).isInstanceOf(ClosedException.class);
+        assertThatThrownBy(() -> queue.send("a")).isInstanceOf(ClosedException.class);
     }
 
     @Test

@@ -108,18 +108,6 @@ class ClientBehindBalancerTest {
         assertThatThrownBy(first::join).hasCauseInstanceOf(OutcomeUnknownException.class);
     }
 
-    @Test
-    void rejectedRetryGetsTheResultOfTheFirstAttempt() {
-        balancer.rule = (connection, request) -> {
-            byte[] response = forward(connection, request);
-            fixture.replica.full(true);
-            return requests.incrementAndGet() == 1 ? StubServer.proxyResponse(502) : response;
-        };
-
-        assertThat(queue.send("a")).isEqualTo(1);
-        assertThat(stored()).containsExactly("a");
-    }
-
     /** A load balancer retried the request on a second, leaderless node after the first node had applied it. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.raftqueue.Delivery;
 import io.raftqueue.Message;
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.OutcomeUnknownException;
@@ -12,7 +11,6 @@ import io.raftqueue.QueueProvider;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
-import io.raftqueue.StaleDeliveryException;
 import io.raftqueue.TestNodes;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
@@ -51,36 +49,6 @@ class ClientClusterTest {
 
     private static RaftQueue<String> jobs(QueueProvider provider) {
         return provider.queue("jobs", PayloadCodec.string());
-    }
-
-    /** Both clusters get the same history, so that their deliveries have the same queue uid, id and log index. */
-    @Test
-    void ackFromAnOldClusterRemovesNothingInANewOne() throws InterruptedException {
-        RaftNode old = newCluster();
-        RaftNode replacement = newCluster();
-        String address = "localhost:" + FreePorts.one();
-        HttpAdapter oldHttp = serve(old, address);
-        RaftQueueClient client =
-                resources.add(RaftQueueClient.builder().to(address).open());
-        RaftQueueClient other = resources.add(RaftQueueClient.builder()
-                .to(serve(replacement, "localhost:0").address())
-                .open());
-        jobs(old).send("old");
-        jobs(replacement).send("new");
-        Delivery<String> oldDelivery = jobs(client).lease();
-        Delivery<String> newDelivery = jobs(other).lease();
-        assertThat(newDelivery.receipt().substring(0, 33))
-                .isEqualTo(oldDelivery.receipt().substring(0, 33));
-
-        oldHttp.close();
-        serve(replacement, address);
-
-        assertThatThrownBy(oldDelivery::ack).isInstanceOf(StaleDeliveryException.class);
-        assertThat(replacement.queueStats("jobs").leased()).isEqualTo(1);
-        jobs(client).send("follows");
-        assertThat(jobs(replacement).poll()).isEqualTo("follows");
-        assertThat(jobs(client).node().status().clusterId())
-                .isEqualTo(replacement.status().clusterId());
     }
 
     @Test

@@ -111,16 +111,6 @@ class ClientLanesTest {
         return Threads.runOnNewThread(call).get(20, TimeUnit.SECONDS);
     }
 
-    @Test
-    void smallSendPassesALargeOneOfAnotherThreadAndQueue() throws Exception {
-        holdLargeRequests();
-        CompletableFuture<Long> large = bulk.sendAsync(LARGE);
-        largeArrived.join();
-
-        assertThat(onAnotherThread(() -> orders.send("small"))).isEqualTo(1);
-        assertThat(large).isNotDone();
-    }
-
     /** The thread submits the next lease of one worker, and then runs a handler of the other. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})

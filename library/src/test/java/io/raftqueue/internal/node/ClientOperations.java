@@ -317,76 +317,43 @@ final class ClientOperations {
 
     static Stream<FollowUp<?>> followUps() {
         return Stream.of(
-                new FollowUp<>("ack", ClientOperations::delivery, (s, held) -> held.ack(), true, "-ready"),
-                new FollowUp<>(
-                        "ackAsync",
-                        ClientOperations::delivery,
-                        (s, held) -> held.ackAsync().join(),
-                        true,
-                        "-ready"),
-                new FollowUp<>(
-                        "ack with sends",
-                        ClientOperations::delivery,
-                        (s, held) -> held.ack(sendNew(s)),
-                        true,
-                        "-ready new=READY"),
-                new FollowUp<>(
+                onDelivery("ack", (s, held) -> held.ack(), "-ready"),
+                onDelivery("ackAsync", (s, held) -> held.ackAsync().join(), "-ready"),
+                onDelivery("ack with sends", (s, held) -> held.ack(sendNew(s)), "-ready new=READY"),
+                onDelivery(
                         "ack with a result",
-                        ClientOperations::delivery,
                         (s, held) -> {
                             held.setResult(7);
                             held.ack();
                         },
-                        true,
                         "-ready"),
-                new FollowUp<>(
+                onDelivery(
                         "ack with a result and sends",
-                        ClientOperations::delivery,
                         (s, held) -> {
                             held.setResult("result", PayloadCodec.string());
                             held.ack(sendNew(s));
                         },
-                        true,
                         "-ready new=READY"),
-                new FollowUp<>("nack", ClientOperations::delivery, (s, held) -> held.nack(), true, "ready=DELAYED"),
-                new FollowUp<>(
-                        "nack with a delay",
-                        ClientOperations::delivery,
-                        (s, held) -> held.nack(LONG),
-                        true,
-                        "ready=DELAYED"),
-                new FollowUp<>(
-                        "nack with an error",
-                        ClientOperations::delivery,
-                        (s, held) -> held.nack("failed"),
-                        true,
-                        "ready=DELAYED"),
-                new FollowUp<>(
-                        "nack with both",
-                        ClientOperations::delivery,
-                        (s, held) -> held.nack(LONG, "failed"),
-                        true,
-                        "ready=DELAYED"),
-                new FollowUp<>("release a delivery", ClientOperations::delivery, (s, held) -> held.release(), true, ""),
-                new FollowUp<>(
-                        "extend", ClientOperations::delivery, (s, held) -> held.extend(LONG), true, "ready=LEASED"),
-                new FollowUp<>(
-                        "reject", ClientOperations::delivery, (s, held) -> held.reject("invalid"), true, "ready=DEAD"),
+                onDelivery("nack", (s, held) -> held.nack(), "ready=DELAYED"),
+                onDelivery("nack with a delay", (s, held) -> held.nack(LONG), "ready=DELAYED"),
+                onDelivery("nack with an error", (s, held) -> held.nack("failed"), "ready=DELAYED"),
+                onDelivery("nack with both", (s, held) -> held.nack(LONG, "failed"), "ready=DELAYED"),
+                onDelivery("release a delivery", (s, held) -> held.release(), ""),
+                onDelivery("extend", (s, held) -> held.extend(LONG), "ready=LEASED"),
+                onDelivery("reject", (s, held) -> held.reject("invalid"), "ready=DEAD"),
                 new FollowUp<>(
                         "close a delivery",
                         ClientOperations::delivery,
                         (s, held) -> held.close(),
                         false,
                         "ready=DELAYED"),
-                new FollowUp<>(
+                onDelivery(
                         "progress and postpone",
-                        ClientOperations::delivery,
                         (s, held) -> {
                             held.progress(1);
                             held.progress("two", PayloadCodec.string());
                             held.release(LONG);
                         },
-                        true,
                         "ready=DELAYED"),
                 new FollowUp<>("ackAll", ClientOperations::deliveries, (s, held) -> held.ackAll(), false, "-ready"),
                 new FollowUp<>(
@@ -428,6 +395,12 @@ final class ClientOperations {
                 },
                 null,
                 changes);
+    }
+
+    /** Returns an operation on a delivery that throws if the delivery has ended. */
+    private static FollowUp<Delivery<String>> onDelivery(
+            String name, BiConsumer<ClientScene, Delivery<String>> call, String changes) {
+        return new FollowUp<>(name, ClientOperations::delivery, call, true, changes);
     }
 
     private static Consumer<Sends> sendNew(ClientScene scene) {

@@ -1,6 +1,6 @@
 package io.raftqueue.internal.node;
 
-import static io.raftqueue.simulation.Threads.runOnNewThread;
+import static io.raftqueue.internal.node.SingleNodeFixture.closeOnNewThread;
 import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -39,20 +39,13 @@ class ClientTimingTest {
 
     @AfterEach
     void close() {
-        Future<Boolean> closed = closeClient();
+        Future<Void> closed = closeOnNewThread(client);
         await().until(() -> {
             clock.advance(ofSeconds(1));
             return closed.isDone();
         });
         frozen.close();
         healthy.close();
-    }
-
-    private Future<Boolean> closeClient() {
-        return runOnNewThread(() -> {
-            client.close();
-            return true;
-        });
     }
 
     private CompletableFuture<?> send(Duration timeout, String... servers) {
@@ -187,7 +180,7 @@ class ClientTimingTest {
     void closeWaitsSixSecondsForCallsInFlight() {
         CompletableFuture<?> sent = send(ofSeconds(60), frozen.address());
         awaitWaitForResponse();
-        Future<Boolean> closed = closeClient();
+        Future<Void> closed = closeOnNewThread(client);
 
         clock.awaitDeadlineIn(ofSeconds(6));
         assertThat(sent).isNotDone();

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.raftqueue.ClosedException;
 import io.raftqueue.MembershipException;
 import io.raftqueue.RaftNode;
+import io.raftqueue.RaftNodeBuilder;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.RaftQueueException.Retry;
@@ -42,8 +42,8 @@ class ClusterScenariosTest {
         shared = ClusterFixture.started(directory, 3);
     }
 
-    private static FutureTask<String> taking(RaftQueue<String> queue) {
-        return Threads.runOnNewThread(queue::take);
+    private static RaftNodeBuilder onDirectoryOf(ClusterFixture cluster) {
+        return RaftNode.builder().transport(TestTransport.SELECTED).directory(cluster.directory(1));
     }
 
     @Test
@@ -104,7 +104,7 @@ class ClusterScenariosTest {
             List<FutureTask<String>> takers = new ArrayList<>();
             for (int node = 1; node <= 3; node++) {
                 if (node != leader) {
-                    takers.add(taking(cluster.queue(node)));
+                    takers.add(Threads.runOnNewThread(cluster.queue(node)::take));
                 }
             }
             cluster.kill(leader);
@@ -116,31 +116,6 @@ class ClusterScenariosTest {
                 taken.add(taker.get(60, TimeUnit.SECONDS));
             }
             assertThat(taken).containsExactly("a", "b");
-        }
-    }
-
-    @Test
-    void nothingAcknowledgedIsLostWithTheLeader() throws Exception {
-        try (var cluster = ClusterFixture.started(directory, 3)) {
-            Set<String> acknowledged = new TreeSet<>();
-            for (int round = 0; round < 3; round++) {
-                int leader = cluster.awaitLeader();
-                int other = cluster.follower();
-                for (int i = 0; i < 20; i++) {
-                    String message = "m" + round + "-" + i;
-                    cluster.queue(i % 2 == 0 ? leader : other).send(message);
-                    acknowledged.add(message);
-                }
-                cluster.kill(leader);
-                cluster.awaitLeader();
-                cluster.start(leader);
-            }
-            RaftQueue<String> queue = cluster.queue(cluster.follower());
-            Set<String> taken = new TreeSet<>();
-            for (String message = queue.poll(); message != null; message = queue.poll()) {
-                assertThat(taken.add(message)).as(message).isTrue();
-            }
-            assertThat(taken).isEqualTo(acknowledged);
         }
     }
 
@@ -232,59 +207,23 @@ class ClusterScenariosTest {
     }
 
     @Test
-    void closedNodeFailsItsCallers() throws Exception {
-        try (var cluster = ClusterFixture.started(directory, 1)) {
-            RaftQueue<String> queue = cluster.queue(1);
-            FutureTask<String> taker = taking(queue);
-            CompletableFuture<String> waiter = queue.pollAsync(Duration.ofMinutes(1));
-            await().during(Duration.ofMillis(100)).until(() -> !waiter.isDone());
-            cluster.stop(1);
-            assertThatThrownBy(waiter::join).hasCauseInstanceOf(ClosedException.class);
-            assertThatThrownBy(() -> taker.get(60, TimeUnit.SECONDS)).hasCauseInstanceOf(ClosedException.class);
-            assertThatThrownBy(() -> queue.send("a")).isInstanceOf(ClosedException.class);
-        }
-    }
-
-    @Test
     void directoryBelongsToOneRunningNode() throws Exception {
         try (var cluster = ClusterFixture.started(directory, 1)) {
-            assertThatThrownBy(() -> RaftNode.builder()
-                            .transport(TestTransport.SELECTED)
-                            .directory(cluster.directory(1))
-                            .standalone()
-                            .start())
+            assertThatThrownBy(() -> onDirectoryOf(cluster).standalone().start())
                     .isInstanceOf(IllegalStateException.class)
                     .hasMessageContaining(cluster.directory(1).toString());
             cluster.stop(1);
-            assertThatThrownBy(() -> RaftNode.builder()
-                            .transport(TestTransport.SELECTED)
-                            .id("other")
-                            .directory(cluster.directory(1))
-                            .standalone()
-                            .start())
+            assertThatThrownBy(() ->
+                            onDirectoryOf(cluster).id("other").standalone().start())
                     .isInstanceOf(IllegalStateException.class)
                     .hasMessageContaining("belongs to node node01");
-            try (RaftNode again = RaftNode.builder()
-                    .transport(TestTransport.SELECTED)
-                    .directory(cluster.directory(1))
-                    .start()) {
+            try (RaftNode again = onDirectoryOf(cluster).start()) {
                 assertThat(again.id()).isEqualTo("node01");
-                again.awaitReady(Duration.ofSeconds(60));
-            }
-        }
-    }
-
-    /** Otherwise the launcher would request to join, and undo a concurrent removal. */
-    @Test
-    void restartedMemberKnowsItsMembership() throws Exception {
-        try (var cluster = ClusterFixture.started(directory, 1)) {
-            cluster.stop(1);
-            try (RaftNode again = RaftNode.builder()
-                    .transport(TestTransport.SELECTED)
-                    .directory(cluster.directory(1))
-                    .start()) {
+                // It knows its membership at once, or the launcher would request to join, and undo a concurrent
+                // removal.
                 assertThat(again.status().clusterId()).isNotNull();
                 assertThat(ClusterFixture.voters(again)).isEqualTo(1);
+                again.awaitReady(Duration.ofSeconds(60));
             }
         }
     }

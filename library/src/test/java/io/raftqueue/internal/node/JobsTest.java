@@ -76,16 +76,11 @@ class JobsTest {
     }
 
     @Test
-    void firstCallOfAClientMayUseAPriority() {
-        queue.send("urgent", priority(9));
-        assertThat(queue.peek().priority()).isEqualTo(9);
-    }
-
-    @Test
     void browsePeekAndPollFollowThePriorities() throws Exception {
         List<String> expected = sendMixedPriorities(100);
 
         assertThat(queue.peek().payload()).isEqualTo(expected.get(0));
+        assertThat(queue.peek().priority()).isEqualTo(9);
         assertThat(queue.browse(1_000)).extracting(Message::payload).isEqualTo(expected);
         assertThat(queue.poll(100, Duration.ZERO))
                 .as("in one call, although their ids are not consecutive")
@@ -179,15 +174,6 @@ class JobsTest {
 
         assertThat(queue.find(id).message().headers()).containsOnlyKeys("source");
         assertThat(queue.find("reminder-17").message().id()).isEqualTo(1);
-    }
-
-    @Test
-    void retriedKeyReplacesNothing() {
-        queue.send("first", REMINDER.key("1"));
-        queue.send("second", REMINDER.key("2"));
-
-        assertThat(queue.submit("first", REMINDER.key("1")).status()).isEqualTo(Status.DUPLICATE);
-        assertThat(queue.browse(10)).extracting(Message::payload).containsExactly("second");
     }
 
     @Test

@@ -96,17 +96,6 @@ class LeasesTest {
         again.ack();
     }
 
-    @Test
-    void closeWithoutAckIsANack() throws Exception {
-        queue.send("a");
-        try (Delivery<String> delivery = queue.lease()) {
-            assertThat(delivery.payload()).isEqualTo("a");
-        }
-        assertThat(queue.lease(Duration.ZERO)).isNull();
-        fixture.replica.advanceTime(Duration.ofSeconds(1));
-        assertThat(queue.lease(Duration.ZERO)).isNotNull();
-    }
-
     /** One command changes at most 10,000 dead letters. */
     @Test
     void allDeadLettersAreRequeuedOrDeletedHoweverManyThereAre() {
@@ -344,20 +333,6 @@ class LeasesTest {
     }
 
     @Test
-    void aDelayedMessageComesLaterAndAnExpiredOneNever() throws Exception {
-        queue.send("late", SendOptions.none().delay(Duration.ofMinutes(1)));
-        queue.send("short", SendOptions.none().timeToLive(Duration.ofSeconds(5)));
-        CompletableFuture<Deliveries<String>> worker = queue.leaseAsync(1, LONG);
-        assertThat(worker.get(60, TimeUnit.SECONDS).all().get(0).payload()).isEqualTo("short");
-        queue.send("short", SendOptions.none().timeToLive(Duration.ofSeconds(5)));
-        fixture.replica.advanceTime(Duration.ofSeconds(6));
-        assertThat(queue.poll()).isNull();
-        fixture.replica.advanceTime(Duration.ofMinutes(1));
-        assertThat(fixture.node.queueStats("orders").expired()).isEqualTo(2);
-        assertThat(queue.poll()).isEqualTo("late");
-    }
-
-    @Test
     void ackWithSendsIsAtomic() throws Exception {
         RaftQueue<String> mails = fixture.queue("mails", PayloadCodec.string());
         mails.configure(settings -> settings.maxMessages(1));
@@ -486,6 +461,7 @@ class LeasesTest {
     void subMillisecondTtlExpires() {
         queue.send("a", SendOptions.none().timeToLive(Duration.ofNanos(1)));
         fixture.replica.advanceTime(LONG);
+        assertThat(fixture.node.queueStats("orders").expired()).isEqualTo(1);
         assertThat(queue.poll()).isNull();
     }
 

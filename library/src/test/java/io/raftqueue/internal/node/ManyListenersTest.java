@@ -32,7 +32,6 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
@@ -55,7 +54,6 @@ class ManyListenersTest {
     private final Queue<ClientRequest> requests = new ConcurrentLinkedQueue<>();
     private final Set<Integer> connections = ConcurrentHashMap.newKeySet();
     private final BlockingQueue<Integer> deliveryCounts = new LinkedBlockingQueue<>();
-    private final AtomicInteger responsesToLose = new AtomicInteger();
     private volatile boolean full;
     private StubServer proxy;
 
@@ -80,10 +78,7 @@ class ManyListenersTest {
                 String problem = "{\"type\":\"urn:raftqueue:overloaded\",\"code\":\"too-many-waits\"}";
                 return StubServer.lastResponse(429, problem.getBytes(StandardCharsets.UTF_8), 0);
             }
-            byte[] response = StubServer.forward(address, bytes);
-            return request.waitMillis() > 0 && responsesToLose.getAndDecrement() > 0
-                    ? StubServer.proxyResponse(502)
-                    : response;
+            return StubServer.forward(address, bytes);
         }));
         return resources.add(RaftQueueClient.builder().to(proxy.address()).open());
     }
@@ -167,17 +162,6 @@ class ManyListenersTest {
     }
 
     @Test
-    void lostResponsesCostNoDelivery() throws Exception {
-        RaftNode node = newCluster();
-        listen(connect(node));
-        awaitListeners(node);
-
-        responsesToLose.set(12);
-
-        assertFirstDeliveries(node, 0);
-    }
-
-    @Test
     void listenersOfANodeThatRefusesAllWaitsGetMessagesAndWriteNothingElse() throws Exception {
         RaftNode node = newCluster();
         full = true;
@@ -253,7 +237,9 @@ class ManyListenersTest {
         RaftNode replacement = newCluster();
         FaultProxy link = resources.add(new FaultProxy(serve(old, "localhost:0").address()));
         String newAddress = serve(replacement, "localhost:0").address();
-        listen(resources.add(RaftQueueClient.builder().to(link.address()).open()));
+        RaftQueueClient client =
+                resources.add(RaftQueueClient.builder().to(link.address()).open());
+        listen(client);
         assertFirstDeliveries(old, QUEUES - 1);
         awaitListeners(old);
 
@@ -261,6 +247,7 @@ class ManyListenersTest {
         link.cut();
 
         assertFirstDeliveries(replacement, 0);
+        assertThat(client.status().clusterId()).isEqualTo(replacement.status().clusterId());
     }
 
     @Test

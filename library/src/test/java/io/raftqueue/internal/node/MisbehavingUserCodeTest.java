@@ -49,6 +49,8 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** User code may throw, block, or pass invalid values. That must not lose messages or affect other callers. */
 @Timeout(60)
@@ -72,39 +74,20 @@ class MisbehavingUserCodeTest {
         }
     }
 
-    @Test
-    void exceptionWithBrokenMessageIsHandled() {
-        queue.configure(settings -> settings.maxDeliveries(1));
-        queue.sendAll(List.of("bad", "good"));
-        try (Worker worker = queue.subscribe(1, delivery -> {
-            if (delivery.payload().equals("bad")) {
-                throw new BrokenMessageException();
-            }
-            handled.add(delivery.payload());
-        })) {
-            await().until(() -> handled.contains("good"));
-            await().until(() -> worker.running() == 0);
-        }
-        assertThat(queue.deadLetters().browse(1).get(0).error()).contains("BrokenMessageException");
-    }
-
     /** Scala uses such throwables for control flow. */
     private static final class NeitherExceptionNorError extends Throwable {
         private static final long serialVersionUID = 1L;
-
-        @SuppressWarnings("unchecked")
-        static <E extends Throwable> void thrown() throws E {
-            throw (E) new NeitherExceptionNorError();
-        }
     }
 
-    @Test
-    void handlerMayThrowAnyThrowable() {
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void handlerMayThrowAnyThrowable(boolean brokenMessage) {
+        Throwable thrown = brokenMessage ? new BrokenMessageException() : new NeitherExceptionNorError();
         queue.configure(settings -> settings.maxDeliveries(1));
         queue.sendAll(List.of("bad", "good"));
         try (Worker worker = queue.subscribe(1, delivery -> {
             if (delivery.payload().equals("bad")) {
-                NeitherExceptionNorError.<RuntimeException>thrown();
+                WorkerResilienceTest.sneak(thrown);
             }
             handled.add(delivery.payload());
         })) {
@@ -112,6 +95,8 @@ class MisbehavingUserCodeTest {
             await().until(() -> worker.running() == 0);
         }
         assertThat(queue.deadLetters().size()).isEqualTo(1);
+        assertThat(queue.deadLetters().browse(1).get(0).error())
+                .contains(thrown.getClass().getSimpleName());
     }
 
     /** Later messages must not wait forever for the failed ones. */
@@ -478,18 +463,10 @@ class MisbehavingUserCodeTest {
             thread.setContextClassLoader(program);
             try (var started = new SingleNodeFixture()) {
                 var seen = new CompletableFuture<ClassLoader>();
-                var codec = new PayloadCodec<String>() {
-                    @Override
-                    public EncodedPayload encode(String value) {
-                        return new EncodedPayload(new byte[0], "text/plain");
-                    }
-
-                    @Override
-                    public String decode(EncodedMessage message) {
-                        seen.complete(Thread.currentThread().getContextClassLoader());
-                        return "";
-                    }
-                };
+                PayloadCodec<String> codec = PayloadCodec.of("text/plain", value -> new byte[0], bytes -> {
+                    seen.complete(Thread.currentThread().getContextClassLoader());
+                    return "";
+                });
                 RaftQueue<String> coded = started.node.queue("orders", codec);
                 coded.send("");
                 coded.pollAsync().join();

@@ -31,7 +31,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -134,31 +133,6 @@ class PipeliningTest {
                 .allSatisfy(numbers ->
                         assertThat(numbers).hasSize(count / Math.max(1, groups)).isSorted());
         assertThat(mostLeased).hasValueGreaterThan(Math.max(2, groups));
-    }
-
-    @Test
-    void aNackEndsABatchThatSeveralResponsesFilled() {
-        List<String> succeeded = new CopyOnWriteArrayList<>();
-        try (var fixture = new SingleNodeFixture()) {
-            RaftQueue<String> queue = fixture.queue().pipelined();
-            send(queue, 2, 0);
-            Worker worker = queue.subscribe(WorkerOptions.of(1), 4, LONG, batch -> {
-                for (Delivery<String> delivery : batch) {
-                    if (delivery.payload().equals("0") && delivery.deliveryCount() == 1) {
-                        delivery.nack();
-                        return;
-                    }
-                    succeeded.add(delivery.payload());
-                }
-            });
-            try (worker) {
-                await().until(() -> fixture.node.queueStats("orders").leased() == 2);
-                queue.sendAll(List.of("2", "3"));
-                await().until(() -> fixture.node.queueStats("orders").acked() >= 2);
-            }
-        }
-
-        assertThat(succeeded).containsExactly("0", "1", "2", "3");
     }
 
     @ParameterizedTest

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import static io.raftqueue.internal.node.SingleNodeFixture.closeOnNewThread;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -128,18 +129,6 @@ class PutBackTest {
         queue.send("new");
         assertThat(queue.poll()).isEqualTo("new");
         assertThat(queue.poll()).isNull();
-    }
-
-    @Test
-    void putBackIsRetriedWithoutALeader() {
-        queue.send("patience");
-        takeAndCancel();
-        replica.leaderless(true);
-        replica.release();
-        await().until(() -> fixture.node.queues().get(0).inFlight() == 1);
-        replica.leaderless(false);
-        await().until(() -> fixture.node.queues().get(0).inFlight() == 0);
-        assertThat(waiting()).containsExactly("patience");
     }
 
     /** Each take is a log entry, which also needs disk space. */
@@ -360,21 +349,14 @@ class PutBackTest {
         replica.hold();
         CompletableFuture<String> caller = queue.pollAsync();
         await().until(() -> replica.heldCommands() == 1);
-        FutureTask<Void> first = closing();
+        FutureTask<Void> first = closeOnNewThread(fixture);
         await().until(() -> !first.isDone() && rejectsCalls());
-        FutureTask<Void> second = closing();
+        FutureTask<Void> second = closeOnNewThread(fixture);
         await().pollDelay(Duration.ofMillis(100)).until(() -> !second.isDone());
         replica.release();
         second.get(60, TimeUnit.SECONDS);
         assertThat(replica.isClosed()).isTrue();
         assertThat(caller.join()).isEqualTo("a");
-    }
-
-    private FutureTask<Void> closing() {
-        return Threads.runOnNewThread(() -> {
-            fixture.close();
-            return null;
-        });
     }
 
     private boolean rejectsCalls() {

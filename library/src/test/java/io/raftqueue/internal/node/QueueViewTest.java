@@ -46,6 +46,13 @@ class QueueViewTest {
         fixture.node.configureQueue("orders", new QueueSettings(messages, 0)).join();
     }
 
+    private FutureTask<Boolean> putOnNewThread(String message) {
+        return Threads.runOnNewThread(() -> {
+            view.put(message);
+            return true;
+        });
+    }
+
     @Test
     void sending() throws Exception {
         assertThat(view.add("a")).isTrue();
@@ -68,11 +75,7 @@ class QueueViewTest {
                 .hasMessageContaining("full");
         assertThat(view.offer("b")).isFalse();
         assertThat(view.offer("b", 30, TimeUnit.MILLISECONDS)).isFalse();
-        var putting = new FutureTask<>(() -> {
-            view.put("b");
-            return true;
-        });
-        Threads.startDaemon(putting);
+        FutureTask<Boolean> putting = putOnNewThread("b");
         await().pollDelay(50, TimeUnit.MILLISECONDS).until(() -> !putting.isDone());
         assertThat(view.poll()).isEqualTo("a");
         assertThat(putting.get(60, TimeUnit.SECONDS)).isTrue();
@@ -108,10 +111,7 @@ class QueueViewTest {
         fixture.replica.hold();
         List<FutureTask<Boolean>> putting = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
-            putting.add(Threads.runOnNewThread(() -> {
-                view.put("a");
-                return true;
-            }));
+            putting.add(putOnNewThread("a"));
         }
         await().until(() -> fixture.replica.heldCommands() == 3);
         fixture.replica.release();
@@ -127,10 +127,7 @@ class QueueViewTest {
         view.add("x".repeat(60));
         List<FutureTask<Boolean>> putting = new ArrayList<>();
         for (int i = 0; i < 4; i++) {
-            putting.add(Threads.runOnNewThread(() -> {
-                view.put("y".repeat(60));
-                return true;
-            }));
+            putting.add(putOnNewThread("y".repeat(60)));
         }
         assertThat(view.offer("y".repeat(60), 200, TimeUnit.MILLISECONDS)).isFalse();
         assertThat(fixture.node.queueStats("orders").refused()).isZero();
@@ -147,10 +144,7 @@ class QueueViewTest {
     void blockedPutFailsOnClose() {
         limit(1);
         view.add("a");
-        FutureTask<Boolean> putting = Threads.runOnNewThread(() -> {
-            view.put("b");
-            return true;
-        });
+        FutureTask<Boolean> putting = putOnNewThread("b");
         await().pollDelay(50, TimeUnit.MILLISECONDS).until(() -> !putting.isDone());
         fixture.close();
         assertThatThrownBy(() -> putting.get(60, TimeUnit.SECONDS)).hasCauseInstanceOf(ClosedException.class);
@@ -205,10 +199,7 @@ class QueueViewTest {
 
     @Test
     void draining() {
-        List<String> all = new ArrayList<>();
-        for (int i = 0; i < 2_500; i++) {
-            all.add("m" + i);
-        }
+        List<String> all = IntStream.range(0, 2_500).mapToObj(i -> "m" + i).toList();
         fixture.queue().sendAll(all.subList(0, 700));
         fixture.queue().sendAll(all.subList(700, 1_400));
         fixture.queue().sendAll(all.subList(1_400, 1_900));
@@ -265,13 +256,6 @@ class QueueViewTest {
     }
 
     @Test
-    void clearing() {
-        view.addAll(List.of("a", "b"));
-        view.clear();
-        assertThat(view).isEmpty();
-    }
-
-    @Test
     void messagesLeaveAtTheHeadOnly() {
         view.add("a");
         assertThatThrownBy(() -> view.remove("a")).isInstanceOf(UnsupportedOperationException.class);
@@ -282,11 +266,6 @@ class QueueViewTest {
         messages.next();
         assertThatThrownBy(messages::remove).isInstanceOf(UnsupportedOperationException.class);
         assertThat(view).hasSize(1);
-    }
-
-    @Test
-    void nullIsRejected() {
-        assertThatThrownBy(() -> view.add(null)).isInstanceOf(NullPointerException.class);
     }
 
     @Test

@@ -14,10 +14,12 @@ import io.raftqueue.internal.client.http.ServerAddresses;
 import io.raftqueue.internal.member.MemberNode;
 import io.raftqueue.simulation.FaultProxy;
 import io.raftqueue.simulation.ReverseProxy;
+import io.raftqueue.simulation.Threads;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.FutureTask;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Assumptions;
 
@@ -183,6 +185,14 @@ public final class SingleNodeFixture implements AutoCloseable {
     static void awaitExtendedBeyond(Duration time, Delivery<?> delivery) {
         long target = System.nanoTime() + time.toNanos();
         await("an extension of " + delivery).until(() -> ((LeasedMessage<?>) delivery).leaseDeadline() - target > 0);
+    }
+
+    /** Starts to close a node, a client, a queue or a worker, which may wait for the test. */
+    static FutureTask<Void> closeOnNewThread(AutoCloseable resource) {
+        return Threads.runOnNewThread(() -> {
+            resource.close();
+            return null;
+        });
     }
 
     @Override

@@ -1,5 +1,7 @@
 package io.raftqueue.internal.node;
 
+import static org.awaitility.Awaitility.await;
+
 import io.raftqueue.RaftQueue;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -16,5 +18,9 @@ abstract class SingleNodeTestBase {
     /** Starts a poll that waits longer than any test runs. */
     CompletableFuture<String> longPoll() {
         return queue.pollAsync(Duration.ofHours(1));
+    }
+
+    void awaitAcked(int count) {
+        await().until(() -> fixture.node.queueStats("orders").acked() == count);
     }
 }

@@ -21,23 +21,9 @@ class StateHashTest {
 
     @Test
     @Tag("gate")
-    void membersShowEqualHashesAtEqualIndexAndAnotherOneAfterTheNextMessage() {
+    void hashIsEqualOnAllMembersSurvivesASnapshotAndChangesWithTheNextMessage() throws Exception {
         try (var cluster = ClusterFixture.started(directory, 3)) {
             long first = cluster.queue(1).send("a");
-            String before = hashOfAllAtOneIndex(cluster);
-            long second = cluster.queue(2).send("b");
-            assertThat(second).isGreaterThan(first);
-
-            String after = await().until(() -> hashOfAllAtOneIndex(cluster), hash -> !hash.equals(before));
-            assertThat(after).matches("[0-9a-f]{16}");
-        }
-    }
-
-    @Test
-    @Tag("gate")
-    void aMemberThatComesBackFromASnapshotShowsTheSameHash() throws Exception {
-        try (var cluster = ClusterFixture.started(directory, 3)) {
-            cluster.queue(1).send("a");
             for (int node = 1; node <= 3; node++) {
                 cluster.node(node).snapshot().get();
             }
@@ -55,6 +41,10 @@ class StateHashTest {
             cluster.start(follower);
 
             assertThat(hashOfAllAtOneIndex(cluster)).isEqualTo(before);
+
+            assertThat(cluster.queue(2).send("b")).isGreaterThan(first);
+            String after = await().until(() -> hashOfAllAtOneIndex(cluster), hash -> !hash.equals(before));
+            assertThat(after).matches("[0-9a-f]{16}");
         }
     }
 

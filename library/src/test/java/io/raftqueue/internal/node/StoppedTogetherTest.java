@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import static io.raftqueue.internal.node.SingleNodeFixture.closeOnNewThread;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -9,7 +10,6 @@ import io.raftqueue.Role;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.internal.model.spi.InternalNode;
-import io.raftqueue.simulation.Threads;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
@@ -60,20 +60,13 @@ class StoppedTogetherTest {
         cluster.close();
     }
 
-    private static FutureTask<Boolean> closeInBackground(AutoCloseable resource) {
-        return Threads.runOnNewThread(() -> {
-            resource.close();
-            return true;
-        });
-    }
-
     /** As in a Spring application, the busy instance closes its worker first, and its node much later. */
     @Test
     void idleMembersKeepTheMajorityUntilTheJobIsAcknowledged() throws Exception {
-        FutureTask<Boolean> drained = closeInBackground(worker);
+        FutureTask<Void> drained = closeOnNewThread(worker);
         await().until(() -> ((ReplicatedNode) busy).workers.activity().drainNanos() > 0);
-        List<FutureTask<Boolean>> closing =
-                idle.stream().map(StoppedTogetherTest::closeInBackground).toList();
+        List<FutureTask<Void>> closing =
+                idle.stream().map(SingleNodeFixture::closeOnNewThread).toList();
         await().until(() -> idle.stream().allMatch(node -> node.status().role() == Role.SHUTDOWN));
 
         await("a member that stays beyond any graceful shutdown of its own")
@@ -83,14 +76,14 @@ class StoppedTogetherTest {
 
         drained.get();
         assertThat(busy.queueStats("mails").acked()).isEqualTo(1);
-        for (FutureTask<Boolean> each : closing) {
+        for (FutureTask<Void> each : closing) {
             each.get();
         }
     }
 
     @Test
     void aMemberWithALimitLeavesBeforeTheDrainEnds() throws Exception {
-        closeInBackground(worker);
+        closeOnNewThread(worker);
         await().until(() -> ((ReplicatedNode) busy).workers.activity().drainNanos() > 0);
         idle.get(0).close(); // the majority does not need it
 

@@ -56,6 +56,10 @@ class VotersClusterTest {
     Path directory;
 
     private final List<String> confirmed = new ArrayList<>();
+    private final ManualClock clock = new ManualClock();
+
+    /** The nodes that run on {@link #clock}. */
+    private final List<MemberNode> running = new ArrayList<>();
 
     private static List<String> members(RaftNode node) {
         return node.status().members().stream().map(MemberStatus::id).sorted().toList();
@@ -155,30 +159,22 @@ class VotersClusterTest {
     @Test
     @Tag("gate")
     void theLogWarnsOfALostMajorityButNotOfOrdinaryChanges() {
-        var clock = new ManualClock();
         List<String> addresses = ReplicasFixture.freeAddresses(4);
-        List<MemberNode> running = new ArrayList<>();
         List<String> lines = new ArrayList<>();
         try (var log = new LoggedLines(ClusterEventLog.class)) {
-            Consumer<String> awaitLine = text -> runUntil(clock, running, () -> {
+            Consumer<String> awaitLine = text -> runUntil(() -> {
                 lines.addAll(log.drain());
                 return lines.stream().anyMatch(line -> line.contains(text));
             });
-            IntStream.range(0, 4).forEach(node -> running.add(start(node, addresses, clock)));
-            runUntil(
-                    clock,
-                    running,
-                    () -> running.stream().allMatch(node -> node.status().ready()));
+            IntStream.range(0, 4).forEach(node -> running.add(start(node, addresses)));
+            runUntilReady();
             long readyAt = clock.nanoTime();
-            runUntil(
-                    clock,
-                    running,
-                    () -> clock.nanoTime() - readyAt > Duration.ofSeconds(3).toNanos());
+            runUntil(() -> clock.nanoTime() - readyAt > Duration.ofSeconds(3).toNanos());
 
             running.remove(2).crash();
             running.remove(1).crash();
             awaitLine.accept("node01 is not ready: no leader");
-            running.add(start(1, addresses, clock));
+            running.add(start(1, addresses));
             awaitLine.accept("node01 is ready again");
 
             assertThat(lines)
@@ -193,24 +189,19 @@ class VotersClusterTest {
     @Test
     @Tag("gate")
     void aStandbyReplacesALostVoterAndASecondFailureIsSurvived() {
-        var clock = new ManualClock();
         List<String> addresses = ReplicasFixture.freeAddresses(4);
-        List<MemberNode> running = new ArrayList<>();
         try (var log = new LoggedLines(ClusterEventLog.class)) {
-            IntStream.range(0, 4).forEach(node -> running.add(start(node, addresses, clock)));
+            IntStream.range(0, 4).forEach(node -> running.add(start(node, addresses)));
             MemberNode standby = running.get(3);
-            runUntil(
-                    clock,
-                    running,
-                    () -> running.stream().allMatch(node -> node.status().ready()));
+            runUntilReady();
             CompletableFuture<?> first = orders(standby).sendAsync("first");
-            runUntil(clock, running, first::isDone);
+            runUntil(first::isDone);
 
             running.remove(0).crash();
-            runUntil(clock, running, () -> standby.voterStatus().changes().size() == 2);
+            runUntil(() -> standby.voterStatus().changes().size() == 2);
             running.remove(0).crash();
             CompletableFuture<?> second = orders(standby).sendAsync("second");
-            runUntil(clock, running, second::isDone);
+            runUntil(second::isDone);
 
             assertThat(List.of(first.join(), second.join())).hasToString("[1, 2]");
             assertThat(voters(standby)).containsExactly("node02", "node03", "node04");
@@ -302,56 +293,48 @@ class VotersClusterTest {
     @Test
     @Tag("slow")
     void workersAndWaitsOnAStandbyOutlastItsRemoval() throws Exception {
-        var clock = new ManualClock();
         Tls tls = Tls.pem(new TestAuthority("shop").member("*").writeTo(directory.resolve("any-node.pem")));
         List<String> addresses = new ArrayList<>(ReplicasFixture.freeAddresses(4));
-        List<MemberNode> running = new ArrayList<>();
         String behindLink = addresses.get(3);
         var jobMayFinish = new CompletableFuture<Void>();
         try (FaultProxy link = FaultProxy.tcp(behindLink)) {
             addresses.set(3, link.address());
             IntStream.range(0, 4)
-                    .forEach(node -> running.add(start(node, addresses, node == 3 ? behindLink : null, tls, clock)));
+                    .forEach(node -> running.add(start(node, addresses, node == 3 ? behindLink : null, tls)));
             MemberNode voter = running.get(0);
             MemberNode standby = running.get(3);
-            runUntil(
-                    clock,
-                    running,
-                    () -> running.stream().allMatch(node -> node.status().ready()));
+            runUntilReady();
             List<String> handled = new CopyOnWriteArrayList<>();
-            long first = call(clock, running, () -> {
+            long first = call(() -> {
                 orders(voter).set(SettingKey.KEEP_OUTCOMES.to(Duration.ofHours(1)));
                 queue(voter, "events").addSubscription(Subscription.of("orders"));
                 return orders(voter).send("held");
             });
-            Worker worker = call(
-                    clock,
-                    running,
-                    () -> orders(standby).subscribe(1, job -> {
-                        handled.add(job.payload());
-                        jobMayFinish.join();
-                    }));
-            runUntil(clock, running, () -> !handled.isEmpty());
+            Worker worker = call(() -> orders(standby).subscribe(1, job -> {
+                handled.add(job.payload());
+                jobMayFinish.join();
+            }));
+            runUntil(() -> !handled.isEmpty());
             var outcome = orders(standby).outcomeAsync(first, Duration.ofMinutes(10));
             var reply = new FutureTask<>(queue(standby, "replies")::take);
             new Thread(reply).start();
 
             link.freeze();
-            runUntil(clock, running, () -> members(voter).equals(LISTED));
-            call(clock, running, () -> queue(voter, "replies").send("reply"));
+            runUntil(() -> members(voter).equals(LISTED));
+            call(() -> queue(voter, "replies").send("reply"));
             var published = queue(standby, "events").sendAsync("published");
             link.cut();
             link.thaw();
-            runUntil(clock, running, () -> published.isDone() && members(voter).contains("node04"));
+            runUntil(() -> published.isDone() && members(voter).contains("node04"));
             jobMayFinish.complete(null);
-            runUntil(clock, running, () -> outcome.isDone() && reply.isDone() && handled.contains("published"));
-            runUntil(clock, running, () -> standby.status().ready());
+            runUntil(() -> outcome.isDone() && reply.isDone() && handled.contains("published"));
+            runUntil(() -> standby.status().ready());
 
             assertThat(published).isCompleted();
             assertThat(reply.get()).isEqualTo("reply");
             assertThat(outcome.join().state()).isEqualTo(MessageOutcome.State.DONE);
             assertThat(handled).as("only the expired lease repeats a job").containsOnlyOnce("published");
-            call(clock, running, () -> {
+            call(() -> {
                 worker.close();
                 return null;
             });
@@ -373,18 +356,21 @@ class VotersClusterTest {
     }
 
     /** Runs a blocking call while the clock advances. */
-    private static <T> T call(ManualClock clock, List<MemberNode> nodes, Supplier<T> call) {
+    private <T> T call(Supplier<T> call) {
         var result = CompletableFuture.supplyAsync(call, task -> new Thread(task).start());
-        runUntil(clock, nodes, result::isDone);
+        runUntil(result::isDone);
         return result.join();
     }
 
-    private MemberNode start(int node, List<String> addresses, ManualClock clock) {
-        return start(node, addresses, null, null, clock);
+    private void runUntilReady() {
+        runUntil(() -> running.stream().allMatch(node -> node.status().ready()));
     }
 
-    private MemberNode start(
-            int node, List<String> addresses, @Nullable String bindAddress, @Nullable Tls tls, ManualClock clock) {
+    private MemberNode start(int node, List<String> addresses) {
+        return start(node, addresses, null, null);
+    }
+
+    private MemberNode start(int node, List<String> addresses, @Nullable String bindAddress, @Nullable Tls tls) {
         String id = ClusterFixture.id(node + 1);
         var list = new Begin.Members(IntStream.range(0, 3)
                 .mapToObj(i -> LISTED.get(i) + "=" + addresses.get(i))
@@ -412,12 +398,12 @@ class VotersClusterTest {
     }
 
     /** Advances the clock in steps, after each of which every Raft thread has run, so that none appears to stall. */
-    private static void runUntil(ManualClock clock, List<MemberNode> nodes, BooleanSupplier condition) {
+    private void runUntil(BooleanSupplier condition) {
         await().atMost(TIMEOUT.multipliedBy(2))
                 .pollInSameThread()
                 .pollInterval(Duration.ofMillis(2))
                 .until(() -> {
-                    if (nodes.stream()
+                    if (running.stream()
                             .allMatch(node -> node.status().figures().get(NodeFigure.STATUS_AGE_MILLIS.key()) < 300)) {
                         clock.advance(Duration.ofMillis(100));
                     }

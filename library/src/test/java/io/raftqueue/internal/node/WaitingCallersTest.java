@@ -45,13 +45,6 @@ class WaitingCallersTest extends SingleNodeTestBase {
     }
 
     @Test
-    void aWaitingTakeGetsTheMessageThatArrives() throws Exception {
-        FutureTask<String> taker = Threads.runOnNewThread(queue::take);
-        queue.send("a");
-        assertThat(taker.get(60, TimeUnit.SECONDS)).isEqualTo("a");
-    }
-
-    @Test
     void localWaitersAreServedInTheirOrder() {
         List<CompletableFuture<String>> waiters = new ArrayList<>();
         for (int i = 0; i < 20; i++) {

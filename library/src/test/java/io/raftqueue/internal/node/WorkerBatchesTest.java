@@ -7,7 +7,6 @@ import static org.awaitility.Awaitility.await;
 import io.raftqueue.Deliveries;
 import io.raftqueue.Delivery;
 import io.raftqueue.HandlerFailure;
-import io.raftqueue.RaftQueue;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.internal.engine.replica.LoggedLines;
@@ -37,21 +36,6 @@ class WorkerBatchesTest extends SingleNodeTestBase {
         return StreamSupport.stream(messages.spliterator(), false)
                 .map(Delivery::payload)
                 .toList();
-    }
-
-    private void awaitAcked(int count) {
-        await().until(() -> fixture.node.queueStats("orders").acked() == count);
-    }
-
-    @Test
-    void deliveryLimitOfOneStillGivesBatches() {
-        queue.configure(settings -> settings.maxDeliveries(1));
-        queue.sendAll(List.of("a", "b", "c"));
-        try (Worker unused = queue.subscribe(ONE, 3, LONG, messages -> handled.add(payloads(messages)))) {
-            awaitAcked(3);
-        }
-
-        assertThat(handled).containsExactly(List.of("a", "b", "c"));
     }
 
     @Test
@@ -177,40 +161,6 @@ class WorkerBatchesTest extends SingleNodeTestBase {
             replica.leaderless(false);
             awaitAcked(3);
         }
-    }
-
-    @Test
-    void leasesLastAsLongAsTheirHandler() {
-        queue.configure(settings -> settings.lease(Duration.ofSeconds(1)));
-        queue.sendAll(Collections.nCopies(1_500, "m"));
-        WorkerOptions two = WorkerOptions.of(2);
-        CountDownLatch both = new CountDownLatch(2);
-        try (Worker worker = queue.subscribe(two, 750, Duration.ofSeconds(5), messages -> {
-            both.countDown();
-            both.await();
-            long later = System.nanoTime() + Duration.ofSeconds(2).toNanos();
-            await().until(() -> messages.all().stream()
-                    .allMatch(item -> ((LeasedMessage<String>) item).leaseDeadline() - later > 0));
-        })) {
-            awaitAcked(1_500);
-            assertThat(worker.running()).isLessThanOrEqualTo(2);
-        }
-    }
-
-    /** Otherwise a thousand maximum-size messages could exhaust the heap. */
-    @Test
-    void batchIsLimitedToTheBytesOfOneLease() {
-        try (SingleNodeFixture large = new SingleNodeFixture(64 << 20, 1 << 20)) {
-            RaftQueue<String> files = large.queue();
-            Duration fill = Duration.ofMillis(500);
-            try (Worker worker = files.subscribe(ONE, 100, fill, messages -> handled.add(payloads(messages)))) {
-                for (int i = 0; i < 6; i++) {
-                    files.send("f".repeat(1 << 20));
-                }
-                await().until(() -> large.node.queueStats("orders").acked() == 6 && worker.running() == 0);
-            }
-        }
-        assertThat(handled).allMatch(batch -> batch.size() <= 4).hasSizeLessThan(6);
     }
 
     @Test

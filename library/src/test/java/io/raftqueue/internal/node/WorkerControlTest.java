@@ -26,10 +26,6 @@ class WorkerControlTest extends SingleNodeTestBase {
         return (int) fixture.node.queueStats("orders").leased();
     }
 
-    private void awaitAcked(int count) {
-        await().until(() -> fixture.node.queueStats("orders").acked() == count);
-    }
-
     @Test
     void pauseFinishesRunningHandlersAndReleasesTheRest() throws Exception {
         queue.sendAll(List.of("a", "b", "c", "d"));

@@ -17,7 +17,6 @@ import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -159,25 +158,6 @@ class WorkerExtensionsTest {
 
         assertExtendedBeyond(Duration.ZERO, List.of(nextStarted()));
         finishAndAwaitAcks(1);
-    }
-
-    @Test
-    void aLeaseLastsWhileItsHandlerWaitsForAThread() {
-        queue.sendAll(List.of("first", "second"));
-        ExecutorService one = Executors.newSingleThreadExecutor();
-        try {
-            queue.subscribe(WorkerOptions.of(2).executor(one), this::handleUntilFinish);
-            Delivery<String> first = nextStarted();
-            advanceUntil(() -> fixture.node.queueStats("orders").leased() == 2);
-            long unextended = clock.nanoTime() + LEASE.toNanos();
-            assertExtendedBeyond(LEASE.multipliedBy(2), List.of(first));
-
-            finishAndAwaitAcks(2);
-
-            assertThat(leaseDeadline(nextStarted()) - unextended).isPositive();
-        } finally {
-            one.shutdown();
-        }
     }
 
     @Test

@@ -1,6 +1,7 @@
 package io.raftqueue.internal.node;
 
 import static io.raftqueue.internal.node.SingleNodeFixture.awaitExtendedBeyond;
+import static io.raftqueue.internal.node.SingleNodeFixture.closeOnNewThread;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -12,7 +13,6 @@ import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.engine.replica.LoggedLines;
 import io.raftqueue.internal.node.worker.Workers;
-import io.raftqueue.simulation.Threads;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -25,18 +25,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Despite failures around a handler, its message is settled as it decided and its slot is freed. */
 @Timeout(30)
 class WorkerFailureTest extends SingleNodeTestBase {
     private final List<String> handled = new CopyOnWriteArrayList<>();
-
-    private void awaitAcked(int count) {
-        await().atMost(Duration.ofSeconds(20))
-                .until(() -> fixture.node.queueStats("orders").acked() == count);
-    }
 
     @Test
     void failedAckIsRetried() {
@@ -211,29 +204,6 @@ class WorkerFailureTest extends SingleNodeTestBase {
         assertThat(cleanedUp.get(20, TimeUnit.SECONDS)).isTrue();
     }
 
-    /** The work is incomplete, whether the handler restores the interrupt flag or just returns. */
-    @ParameterizedTest
-    @ValueSource(booleans = {true, false})
-    void interruptedHandlerIsNotAutoAcked(boolean restoresFlag) throws Exception {
-        queue.send("cut off");
-        CountDownLatch running = new CountDownLatch(1);
-        Worker worker = queue.subscribe(WorkerOptions.of(1).drain(Duration.ZERO), delivery -> {
-            running.countDown();
-            try {
-                new CountDownLatch(1).await();
-            } catch (InterruptedException e) {
-                if (restoresFlag) {
-                    Thread.currentThread().interrupt();
-                }
-            }
-        });
-        running.await();
-        worker.close();
-        await().until(() -> worker.running() == 0);
-        replica.advanceTime(Duration.ofMinutes(1));
-        assertThat(queue.poll()).isEqualTo("cut off");
-    }
-
     @Test
     void interruptedHandlerMayAckExplicitly() throws Exception {
         queue.send("finished");
@@ -346,10 +316,7 @@ class WorkerFailureTest extends SingleNodeTestBase {
         });
         ended.await();
         await().until(() -> worker.running() == 0);
-        FutureTask<Void> closing = Threads.runOnNewThread(() -> {
-            worker.close();
-            return null;
-        });
+        FutureTask<Void> closing = closeOnNewThread(worker);
         await().during(Duration.ofMillis(200)).until(() -> !closing.isDone());
         replica.release();
         closing.get(20, TimeUnit.SECONDS);

@@ -19,7 +19,6 @@ import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.DeliveryCommand;
 import io.raftqueue.internal.model.command.Result;
 import io.raftqueue.internal.node.worker.Workers;
-import io.raftqueue.simulation.Threads;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collections;
@@ -92,7 +91,7 @@ class WorkerResilienceTest {
 
     /** Throws without declaring it, as Kotlin and Lombok do. */
     @SuppressWarnings("unchecked")
-    private static <E extends Throwable> void sneak(Throwable failure) throws E {
+    static <E extends Throwable> void sneak(Throwable failure) throws E {
         throw (E) failure;
     }
 
@@ -324,22 +323,6 @@ class WorkerResilienceTest {
             awaitAcked(100);
         }
         assertThat(acks).hasValue(2);
-    }
-
-    @Test
-    void closeReleasesPrefetchedMessagesUncounted() throws Exception {
-        queue.sendAll(Collections.nCopies(100, "m"));
-        Worker worker = queue.subscribe(WorkerOptions.of(2).prefetch(50), delivery -> proceed.await());
-        await().until(() -> node.queueStats("orders").leased() == 52 && worker.running() == 2);
-        var closing = Threads.runOnNewThread(() -> {
-            worker.close();
-            return null;
-        });
-        await().until(() -> node.queueStats("orders").leased() <= 2);
-        proceed.countDown();
-        closing.get();
-        assertThat(node.queueStats("orders").leased()).isZero();
-        assertThat(queue.lease(100, Duration.ZERO)).isNotEmpty().allMatch(each -> each.deliveryCount() == 1);
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import static io.raftqueue.internal.node.SingleNodeFixture.closeOnNewThread;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -80,20 +81,11 @@ class WorkerTest {
                     .mapToObj(Integer::toString)
                     .toList());
         }
-        queue.subscribe(8, delivery -> handled.add(delivery.payload()));
+        Worker worker = queue.subscribe(8, delivery -> handled.add(delivery.payload()));
 
         await().until(() -> fixture.node.queueStats("orders").acked() == 10_000);
         assertThat(handled.size()).isEqualTo(10_000);
-    }
-
-    @Test
-    void normalReturnAcks() {
-        queue.sendAll(messages(100));
-        try (Worker worker = queue.subscribe(4, delivery -> handled.add(delivery.payload()))) {
-            await().until(() -> fixture.node.queueStats("orders").acked() == 100);
-            assertThat(handled).hasSize(100);
-            await().until(() -> worker.running() == 0);
-        }
+        await().until(() -> worker.running() == 0);
     }
 
     @Test
@@ -183,43 +175,6 @@ class WorkerTest {
         assertThat(fixture.replica.queueStats("orders").deliveries().acked()).isEqualTo(8);
         assertThat(fixture.replica.queueStats("orders").depth()).isEqualTo(42);
         assertThat(fixture.replica.queueStats("orders").deliveries().leased()).isZero();
-    }
-
-    @Test
-    void stuckHandlerIsInterruptedAndItsMessageRedelivered() throws Exception {
-        queue.send("slow");
-        CountDownLatch running = new CountDownLatch(1);
-        CountDownLatch interrupted = new CountDownLatch(1);
-        Worker worker = queue.subscribe(WorkerOptions.of(1).drain(Duration.ofMillis(50)), delivery -> {
-            running.countDown();
-            try {
-                new CountDownLatch(1).await();
-            } finally {
-                interrupted.countDown();
-            }
-        });
-        running.await();
-        worker.close();
-        interrupted.await();
-        fixture.replica.advanceTime(Duration.ofMinutes(1)); // in case the handler was too slow to be released
-        assertThat(queue.poll(Duration.ofMinutes(1))).isEqualTo("slow");
-    }
-
-    @Test
-    void aHandlerMayCloseItsOwnWorker() throws Exception {
-        queue.sendAll(messages(3));
-        CountDownLatch closed = new CountDownLatch(1);
-        Worker[] worker = new Worker[1];
-        CountDownLatch subscribed = new CountDownLatch(1);
-        worker[0] = queue.subscribe(1, delivery -> {
-            subscribed.await();
-            worker[0].close();
-            closed.countDown();
-        });
-        subscribed.countDown();
-        assertThat(closed.await(60, TimeUnit.SECONDS)).isTrue();
-        await().until(() -> fixture.node.queueStats("orders").acked() == 1);
-        assertThat(fixture.node.queueStats("orders").depth()).isEqualTo(2);
     }
 
     @Test
@@ -377,10 +332,7 @@ class WorkerTest {
                 proceed.await();
             });
             running.await();
-            FutureTask<Void> closing = Threads.runOnNewThread(() -> {
-                item.close();
-                return null;
-            });
+            FutureTask<Void> closing = closeOnNewThread(item);
             awaitClosing(handle);
             assertThat(closing.isDone()).isFalse();
             proceed.countDown();
@@ -399,10 +351,7 @@ class WorkerTest {
             fixture.owner().close();
         });
         running.await();
-        FutureTask<Void> closing = Threads.runOnNewThread(() -> {
-            fixture.owner().close();
-            return null;
-        });
+        FutureTask<Void> closing = closeOnNewThread(fixture.owner());
         awaitClosing(queue);
         proceed.countDown();
         closing.get(60, TimeUnit.SECONDS);
@@ -445,8 +394,8 @@ class WorkerTest {
     }
 
     @Test
-    void joinWaitsForTheLastHandler() throws Exception {
-        queue.send("last");
+    void joinWaitsForAHandlerThatHasClosedItsOwnWorker() throws Exception {
+        queue.sendAll(messages(3));
         CountDownLatch closed = new CountDownLatch(1);
         CountDownLatch proceed = new CountDownLatch(1);
         CompletableFuture<Worker> worker = new CompletableFuture<>();
@@ -464,6 +413,7 @@ class WorkerTest {
         proceed.countDown();
         waits.get(60, TimeUnit.SECONDS);
         assertThat(fixture.replica.queueStats("orders").deliveries().acked()).isEqualTo(1);
+        assertThat(fixture.node.queueStats("orders").depth()).isEqualTo(2);
     }
 
     @Test

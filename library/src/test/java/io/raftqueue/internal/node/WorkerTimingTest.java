@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import static io.raftqueue.internal.node.SingleNodeFixture.closeOnNewThread;
 import static io.raftqueue.simulation.Threads.runOnNewThread;
 import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
@@ -67,13 +68,6 @@ class WorkerTimingTest {
         });
         await().until(started::isDone);
         return worker;
-    }
-
-    private static Future<Boolean> closeOnNewThread(AutoCloseable closeable) {
-        return runOnNewThread(() -> {
-            closeable.close();
-            return true;
-        });
     }
 
     private long acked() {
@@ -303,7 +297,7 @@ class WorkerTimingTest {
     @Test
     void closingInterruptsAHandlerAtTheDrainTimeout() {
         startHandler(WorkerOptions.of(1).drain(ofSeconds(7)));
-        Future<Boolean> closed = closeOnNewThread(node);
+        Future<Void> closed = closeOnNewThread(node);
 
         clock.awaitDeadlineIn(ofSeconds(7));
         assertThat(interrupted).isNotDone();
@@ -314,8 +308,7 @@ class WorkerTimingTest {
 
     @Test
     void closingEndsAsSoonAsTheLastHandlerIsAcknowledged() {
-        Future<Boolean> closed =
-                closeOnNewThread(startHandler(WorkerOptions.of(1).drain(ofSeconds(7))));
+        Future<Void> closed = closeOnNewThread(startHandler(WorkerOptions.of(1).drain(ofSeconds(7))));
 
         clock.awaitDeadlineIn(ofSeconds(7));
         finish.countDown();
@@ -336,7 +329,7 @@ class WorkerTimingTest {
             });
         }
         running.await();
-        Future<Boolean> closed = closeOnNewThread(queue);
+        Future<Void> closed = closeOnNewThread(queue);
 
         clock.advanceToDeadlineIn(ofSeconds(7));
 
@@ -352,7 +345,7 @@ class WorkerTimingTest {
         worker.resume();
         await().until(() -> replica.heldCommands() == 1);
         worker.pause(); // cancels the lease, which may still return the message
-        Future<Boolean> closed = closeOnNewThread(worker);
+        Future<Void> closed = closeOnNewThread(worker);
 
         clock.awaitDeadlineIn(ofMillis(1));
         clock.advance(ofMillis(2_990));
@@ -384,7 +377,7 @@ class WorkerTimingTest {
         replica.hold();
         CompletableFuture<String> taken = queue.pollAsync(Duration.ofMinutes(10));
         await().until(() -> replica.heldCommands() == 1);
-        Future<Boolean> closed = closeOnNewThread(node);
+        Future<Void> closed = closeOnNewThread(node);
 
         // Closing polls every millisecond, so each such deadline shows that it is still waiting.
         for (long millis : new long[] {1_000, 1_990}) {

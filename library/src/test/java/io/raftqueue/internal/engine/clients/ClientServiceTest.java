@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.clients;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -14,7 +15,11 @@ import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.CommandBatch;
 import io.raftqueue.internal.model.command.CommandCodec;
 import io.raftqueue.internal.model.command.DeliveryCommand;
+import io.raftqueue.internal.model.command.DeliveryCommand.Ack;
+import io.raftqueue.internal.model.command.DeliveryCommand.Delivery;
+import io.raftqueue.internal.model.command.DeliveryCommand.Lease;
 import io.raftqueue.internal.model.command.MessageBody;
+import io.raftqueue.internal.model.command.MessageCodec;
 import io.raftqueue.internal.model.command.Origin;
 import io.raftqueue.internal.model.command.OutcomeLookup;
 import io.raftqueue.internal.model.command.PurgeTenant;
@@ -24,6 +29,7 @@ import io.raftqueue.internal.model.command.Rewritten;
 import io.raftqueue.internal.model.command.Selection;
 import io.raftqueue.internal.model.command.SendingCommand;
 import io.raftqueue.internal.model.command.Setting;
+import io.raftqueue.internal.model.command.StoredMessage;
 import io.raftqueue.internal.model.command.StoredState;
 import io.raftqueue.internal.model.protocol.ClientFailure;
 import io.raftqueue.internal.model.protocol.ClientFailure.Kind;
@@ -56,6 +62,7 @@ import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -70,7 +77,7 @@ class ClientServiceTest {
     private static final UUID CLUSTER = new UUID(0, 1);
     private static final MessageBody BODY = new MessageBody(new byte[1], "", Map.of(), 0, null);
     private static final Command SEND = new Command.Send("q", BODY);
-    private static final DeliveryCommand.Lease LEASE = new DeliveryCommand.Lease("q", 1, 0, 0, 7);
+    private static final Lease LEASE = new Lease("q", 1, 0, 0, 7);
     private static final Await AWAIT = new Await(List.of(new Watch("q", false)), 1_000);
     private static final ClientRequest BROWSE =
             new ClientRequest.Browse("q", EnumSet.allOf(StoredState.class), 0, 100_000);
@@ -81,6 +88,9 @@ class ClientServiceTest {
     private final NodeOptions options = SingleNodeFixture.options(100);
     private final ManualClock clock = new ManualClock();
     private final List<Command> submitted = new ArrayList<>();
+
+    /** The acks and leases of each log entry that a request has caused. */
+    private final List<List<Command>> entries = new ArrayList<>();
 
     /** Commands and barriers complete on the calling thread, so a response that is not done is really held. */
     @AutoClose
@@ -108,6 +118,15 @@ class ClientServiceTest {
         }
 
         @Override
+        public List<CompletableFuture<Result>> submitTogether(List<Command> commands, long deadlineNanos) {
+            entries.add(commands.stream()
+                    .map(Command::unwrap)
+                    .filter(command -> command instanceof Ack || command instanceof Lease)
+                    .toList());
+            return super.submitTogether(commands, deadlineNanos);
+        }
+
+        @Override
         public CompletableFuture<Void> readBarrier(long deadlineNanos) {
             return hasLeader() ? CompletableFuture.completedFuture(null) : super.readBarrier(deadlineNanos);
         }
@@ -132,6 +151,12 @@ class ClientServiceTest {
 
     private ProtocolResponse call(ClientRequest request) {
         return start(request).join();
+    }
+
+    /** Calls with only this role, and only for the queue {@code q}. */
+    private ProtocolResponse callAs(ClientRole granted, ClientRequest request) {
+        permissions = (role, queue) -> role == granted && queue.equals("q");
+        return call(request);
     }
 
     private void assertRejected(ClientRequest request, Kind kind) {
@@ -204,8 +229,7 @@ class ClientServiceTest {
         assertRejected(request, Kind.NOT_ALLOWED);
 
         for (ClientRole only : sufficient) {
-            permissions = (role, queue) -> queue.equals("q") && role == only;
-            assertThat(call(request).failures()).isEmpty();
+            assertThat(callAs(only, request).failures()).isEmpty();
         }
 
         cluster = new UUID(0, 2);
@@ -381,6 +405,44 @@ class ClientServiceTest {
         assertThat(waits.get(1)).isDone();
     }
 
+    /** Sends messages to one group, leases the first, and returns its ack. */
+    private Ack leaseFirstOfGroup(int messages) {
+        var grouped = new SendingCommand.OutgoingMessage(BODY.withHeaders(Map.of(ReservedHeaders.GROUP, "g")), -1, -1);
+        given(new SendingCommand.SendEach("q", Collections.nCopies(messages, grouped)));
+        return leaseNext();
+    }
+
+    /** Leases a message, and returns its ack. */
+    private Ack leaseNext() {
+        var leased = (Result.Leased) replica.submit(LEASE, 0).join();
+        return new Ack("q", leased.queueUid(), List.of(new Delivery(leased.firstId(), leased.entry())));
+    }
+
+    @Test
+    @Tag("deterministic")
+    void waitingLeaseJoinsTheAckThatUnblocksItsGroup() {
+        Ack ack = leaseFirstOfGroup(2);
+        var waiting = start(awaitLease(3));
+
+        call(at(0, 0, ack));
+
+        assertThat(entries).containsExactly(List.of(ack, LEASE));
+        assertThat(waiting).isCompleted();
+        assertThat(replica.queueStats("q").deliveries().leased()).isEqualTo(1);
+    }
+
+    @Test
+    @Tag("deterministic")
+    void ackWithNothingBehindItLeavesTheClientWaiting() {
+        Ack ack = leaseFirstOfGroup(1);
+        var waiting = start(awaitLease(3));
+
+        call(at(0, 0, ack));
+
+        assertThat(entries).containsExactly(List.of(ack));
+        assertThat(waiting).isNotDone();
+    }
+
     @ParameterizedTest
     @CsvSource({"PAUSED, 1", "DELAY, 60000", "MAX_DELIVERIES, 1"})
     void sendIsNotFollowedByALeaseWith(Setting setting, long value) {
@@ -388,7 +450,7 @@ class ClientServiceTest {
         start(awaitLease(3));
         call(at(0, 0, SEND));
 
-        assertThat(submitted).noneMatch(DeliveryCommand.Lease.class::isInstance);
+        assertThat(submitted).noneMatch(Lease.class::isInstance);
     }
 
     @ParameterizedTest
@@ -438,7 +500,7 @@ class ClientServiceTest {
     static Stream<Command> sendsThatNameASource() {
         var body = BODY.withHeaders(Map.of(ReservedHeaders.ORIGIN, "hidden 1 1 hidden"));
         var sends = List.of(new SendingCommand.TargetedSend("q", body));
-        var ack = new SendingCommand.AckAndSend("q", 1, new DeliveryCommand.Delivery(1, 1), sends);
+        var ack = new SendingCommand.AckAndSend("q", 1, new Delivery(1, 1), sends);
         return Stream.of(
                 new Command.Send("q", body),
                 new Command.SendAll("q", List.of(body)),
@@ -465,9 +527,7 @@ class ClientServiceTest {
         permissions = (role, queue) -> queue.equals("q");
         var sends = List.of(new SendingCommand.TargetedSend("hidden", BODY));
 
-        assertRejected(
-                at(0, 0, new SendingCommand.AckAndSend("q", 1, new DeliveryCommand.Delivery(1, 1), sends)),
-                Kind.NOT_ALLOWED);
+        assertRejected(at(0, 0, new SendingCommand.AckAndSend("q", 1, new Delivery(1, 1), sends)), Kind.NOT_ALLOWED);
     }
 
     @Test
@@ -486,21 +546,30 @@ class ClientServiceTest {
                 .containsOnlyKeys(2);
     }
 
-    static Stream<Command> fetches() {
-        return Stream.of(LEASE, new Command.Take("q", 1));
+    /** Each kind of fetch, with each request of a sender that can name its position. */
+    static Stream<Arguments> fetchesAndRequestsOfASender() {
+        List<ClientRequest> requests = List.of(
+                at(0, 0, SEND),
+                new Resolve(2, 1, List.of(new Resolve.Position(0, ClientRole.SEND, "q"))),
+                new Fence(2, 1, ClientRole.SEND, "q"));
+        return Stream.of(LEASE, new Command.Take("q", 1))
+                .flatMap(fetch -> requests.stream().map(request -> Arguments.of(fetch, request)));
     }
 
     @ParameterizedTest
-    @MethodSource("fetches")
-    void senderDoesNotGetTheMessagesOfAFetchAtItsPosition(Command fetch) {
+    @MethodSource("fetchesAndRequestsOfASender")
+    @Tag("deterministic")
+    void senderDoesNotGetTheMessagesOfAFetchAtItsPosition(Command fetch, ClientRequest request) {
         given(SEND);
-        assertThat(call(at(0, 0, fetch)).bodies()).hasSize(1);
-        permissions = (role, queue) -> role == ClientRole.SEND;
+        assertThat(callAs(ClientRole.RECEIVE, at(0, 0, fetch)).bodies()).hasSize(1);
 
-        ProtocolResponse response = call(at(0, 0, SEND));
+        ProtocolResponse response = callAs(ClientRole.SEND, request);
 
         assertThat(response.bodies()).isEmpty();
         assertThat(response.secret()).isZero();
+        assertThat(response.results()).containsExactly(new Result.Refused(Result.Refusal.REQUEST_OVER));
+        var recovery = new Fence(2, 1, ClientRole.RECEIVE, "q");
+        assertThat(callAs(ClientRole.RECEIVE, recovery).bodies()).hasSize(1);
     }
 
     @Test
@@ -508,7 +577,7 @@ class ClientServiceTest {
         given(new Command.SendAll(
                 "q", Collections.nCopies(100, BODY.withHeaders(Map.of("large", "x".repeat(60_000))))));
 
-        ProtocolResponse response = call(at(0, 0, new DeliveryCommand.Lease("q", 100, 1_000, 0, 7)));
+        ProtocolResponse response = call(at(0, 0, new Lease("q", 100, 1_000, 0, 7)));
 
         int delivered = ((Result.Leased) response.results().get(0)).count();
         assertThat(delivered).isBetween(1, 99).isEqualTo(response.bodies().size());
@@ -528,12 +597,10 @@ class ClientServiceTest {
     }
 
     /** Sends and leases a message, and returns the command that acknowledges it with a result of this size. */
-    private Command ackWithResult(int bytes) {
+    private AckWithResults ackWithResult(int bytes) {
         given(new Command.Configure("q", Map.of(Setting.KEEP_OUTCOMES, 60_000L)), SEND);
-        var leased = (Result.Leased) replica.submit(LEASE, 0).join();
-        var ack = new DeliveryCommand.Ack(
-                "q", leased.queueUid(), List.of(new DeliveryCommand.Delivery(leased.firstId(), leased.entry())));
-        return new AckWithResults(ack, List.of(0), List.of(new MessageBody(new byte[bytes], "", Map.of(), 0, null)));
+        return new AckWithResults(
+                leaseNext(), List.of(0), List.of(new MessageBody(new byte[bytes], "", Map.of(), 0, null)));
     }
 
     @Test
@@ -556,5 +623,66 @@ class ClientServiceTest {
         assertThat(call(new GetOutcomes(Collections.nCopies(30, new OutcomeLookup("q", 1)), 0))
                         .bodies())
                 .hasSize(18);
+    }
+
+    @Test
+    void resultNeedsReceiveAndOutcomeNeedsBrowse() {
+        AckWithResults ack = ackWithResult(1);
+        var sends = List.of(new SendingCommand.TargetedSend("other", BODY));
+        Command sending = ack.withAck(plain -> new SendingCommand.AckAndSend("q", 1, new Delivery(1, 1), sends));
+
+        assertThat(callAs(ClientRole.SEND, at(0, 0, ack)).failures().get(0).text())
+                .contains("role receive for queue q");
+        assertThat(callAs(ClientRole.RECEIVE, at(0, 0, sending))
+                        .failures()
+                        .get(0)
+                        .text())
+                .contains("role send for queue other");
+        assertThat(callAs(ClientRole.RECEIVE, at(0, 0, ack)).failures()).isEmpty();
+
+        assertThat(callAs(ClientRole.BROWSE, OUTCOME).bodies()).hasSize(1);
+        assertThat(callAs(ClientRole.RECEIVE, OUTCOME).bodies()).isEmpty();
+        var lookups = List.of(new OutcomeLookup("q", 1), new OutcomeLookup("other", 1));
+        ProtocolResponse mixed = callAs(ClientRole.BROWSE, new GetOutcomes(lookups, 1));
+        assertThat(mixed.failures()).containsOnlyKeys(2);
+        assertThat(mixed.results()).isEmpty();
+    }
+
+    private static MessageBody text(String value) {
+        return new MessageBody(value.getBytes(UTF_8), "", Map.of(), 0, null);
+    }
+
+    private StoredMessage deadLetter(String queue) {
+        given(new Command.Send(queue, text("payload")));
+        var leased =
+                (Result.Leased) replica.submit(new Lease(queue, 1, 0, 0, 7), 0).join();
+        var deliveries = List.of(new Delivery(leased.firstId(), leased.entry()));
+        var reject = new DeliveryCommand.Nack(
+                queue, leased.queueUid(), deliveries, DeliveryCommand.NackType.REJECT, -1, text("error"));
+        given(reject);
+        return replica.messages(queue, EnumSet.allOf(StoredState.class), leased.firstId(), 1)
+                .join()
+                .messages()
+                .get(0);
+    }
+
+    private List<MessageBody> readOfFirstMessage(long bodyQueue, long body) {
+        return call(new ClientRequest.Read("q", 1, bodyQueue, body)).bodies().stream()
+                .map(found -> MessageCodec.decode(found.bytes()))
+                .toList();
+    }
+
+    /** A client reads payloads and error texts one by one if a listing had no room for them. */
+    @Test
+    void readReturnsThePayloadOrTheErrorTextOfItsOwnMessageOnly() {
+        StoredMessage own = deadLetter("q");
+
+        assertThat(readOfFirstMessage(own.bodyQueue(), own.body())).containsExactly(text("payload"));
+        assertThat(readOfFirstMessage(own.errorQueue(), own.errorBody())).containsExactly(text("error"));
+        for (StoredMessage other : List.of(deadLetter("q"), deadLetter("other"))) {
+            assertThat(readOfFirstMessage(other.bodyQueue(), other.body())).isEmpty();
+            assertThat(readOfFirstMessage(other.errorQueue(), other.errorBody()))
+                    .isEmpty();
+        }
     }
 }

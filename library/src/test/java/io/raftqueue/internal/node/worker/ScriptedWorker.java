@@ -37,7 +37,7 @@ final class ScriptedWorker {
         boolean cancelled;
         boolean deferrable = true;
 
-        private Message(long id, long leaseDeadline) {
+        Message(long id, long leaseDeadline) {
             this.id = id;
             this.leaseDeadline = leaseDeadline;
         }

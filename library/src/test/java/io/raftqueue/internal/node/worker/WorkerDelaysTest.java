@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.Settlement;
 import io.raftqueue.WorkerOptions;
+import io.raftqueue.internal.node.worker.ScriptedWorker.Message;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -16,63 +17,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** The exact delays of a worker's state machine, which the simulations bound only loosely. */
 @Tag("deterministic")
 class WorkerDelaysTest {
-    private record Message(long id, long leaseDeadline) implements HeldMessage {
-        @Override
-        public long queueUid() {
-            return 1;
-        }
-
-        @Override
-        public int size() {
-            return 1;
-        }
-
-        @Override
-        public int deliveryCount() {
-            return 1;
-        }
-
-        @Override
-        public int expirations() {
-            return 0;
-        }
-
-        @Override
-        public long runEnd() {
-            return 0;
-        }
-
-        @Override
-        public long leaseNanos() {
-            return ofSeconds(30).toNanos();
-        }
-
-        @Override
-        public boolean isSettled() {
-            return false;
-        }
-
-        @Override
-        public boolean hasGroup() {
-            return false;
-        }
-
-        @Override
-        public boolean isReturned() {
-            return false;
-        }
-
-        @Override
-        public boolean hasEnded() {
-            return false;
-        }
-
-        @Override
-        public boolean isAckUrgent() {
-            return false;
-        }
-    }
-
     private final WorkerMachine<Message> machine =
             new WorkerMachine<>(WorkerOptions.of(1).prefetch(0).maxRun(ofSeconds(3)), 1, 0, new Quarantine());
 
