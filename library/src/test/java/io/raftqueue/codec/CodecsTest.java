@@ -89,7 +89,13 @@ class CodecsTest {
 
     @Test
     void jsonIsDecodedRegardlessOfContentType() throws Exception {
-        for (String type : List.of("text/plain;charset=UTF-8", "application/octet-stream", "application/json")) {
+        for (String type : List.of(
+                "text/plain;charset=UTF-8",
+                "application/octet-stream",
+                "application/json",
+                "application/json; charset=utf-8",
+                "Application/JSON",
+                "application/vnd.x+json")) {
             for (String bom : List.of("", "\ufeff")) {
                 assertThat(PayloadCodec.json(Order.class).decode(message(type, bom + "{\"id\":\"A\",\"cents\":1}")))
                         .isEqualTo(new Order("A", 1));
@@ -98,14 +104,6 @@ class CodecsTest {
         assertThatThrownBy(() -> PayloadCodec.json(Order.class).decode(message("text/plain", "hello")))
                 .hasMessageStartingWith(
                         "its content type is text/plain, and it is not JSON: Unrecognized token 'hello'");
-    }
-
-    @Test
-    void jsonTypesWithSuffixOrParameterAreJson() throws Exception {
-        for (String type : List.of("application/json; charset=utf-8", "Application/JSON", "application/vnd.x+json")) {
-            assertThat(PayloadCodec.json(Order.class).decode(message(type, "{\"id\":\"A\",\"cents\":1}")))
-                    .isEqualTo(new Order("A", 1));
-        }
     }
 
     @Test

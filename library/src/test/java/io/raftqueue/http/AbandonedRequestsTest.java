@@ -1,5 +1,6 @@
 package io.raftqueue.http;
 
+import static io.raftqueue.http.RawHttp.assertStatus;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
@@ -51,8 +52,7 @@ class AbandonedRequestsTest {
     @BeforeEach
     void start() throws IOException {
         http = serve(recordingHandles()).start();
-        assertThat(request("POST /queues/default/messages:batch", "[1,2,3]").status())
-                .isEqualTo(201);
+        assertStatus(201, request("POST /queues/default/messages:batch", "[1,2,3]"));
         await().until(() -> http.inFlightCount() == 0);
     }
 
@@ -85,9 +85,12 @@ class AbandonedRequestsTest {
     }
 
     private RawHttp begin(String line) throws IOException {
-        var client = new RawHttp(http.address());
-        client.write(line + " HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n");
-        return client;
+        return RawHttp.begin(http.address(), line);
+    }
+
+    private void assertAllAreReady() throws IOException {
+        assertThat(request("GET /queues/default/messages", null).text())
+                .contains("\"payload\":1", "\"payload\":2", "\"payload\":3");
     }
 
     @Test
@@ -101,8 +104,7 @@ class AbandonedRequestsTest {
         replica.release();
         await().until(() -> http.inFlightCount() == 0);
 
-        assertThat(request("GET /queues/default/messages", null).text())
-                .contains("\"payload\":1", "\"payload\":2", "\"payload\":3");
+        assertAllAreReady();
     }
 
     /** No watcher is running yet, so the disconnect must be detected when the response is ready. */
@@ -117,8 +119,7 @@ class AbandonedRequestsTest {
         replica.release();
         await().until(() -> http.inFlightCount() == 0);
 
-        assertThat(request("GET /queues/default/messages", null).text())
-                .contains("\"payload\":1", "\"payload\":2", "\"payload\":3");
+        assertAllAreReady();
     }
 
     /** The client may still be reading, and the response must hold even if the node is killed right afterwards. */
@@ -137,8 +138,7 @@ class AbandonedRequestsTest {
             assertThat(response.status()).isEqualTo(408);
             assertThat(response.text()).contains("urn:raftqueue:not-applied:hung-up", "nothing was removed");
         }
-        assertThat(request("GET /queues/default/messages", null).text())
-                .contains("\"payload\":1", "\"payload\":2", "\"payload\":3");
+        assertAllAreReady();
     }
 
     @Test
@@ -156,8 +156,7 @@ class AbandonedRequestsTest {
                                 l.bodyTimeout(),
                                 Duration.ofMillis(300)))
                         .start();
-                var slow = new RawHttp(shortTimeout.address())) {
-            slow.write("POST /queues/large/receive HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n");
+                RawHttp unused = RawHttp.begin(shortTimeout.address(), "POST /queues/large/receive")) {
             await().until(() -> replica.heldCommands() == 1);
             assertThat(node.queueStats("large").depth()).isZero();
             replica.release();

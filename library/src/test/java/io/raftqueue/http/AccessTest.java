@@ -7,6 +7,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.CancelResult;
 import io.raftqueue.NotAllowedException;
+import io.raftqueue.QueueSettings;
+import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
@@ -21,6 +23,7 @@ import io.raftqueue.simulation.Proxies;
 import io.raftqueue.simulation.Resources;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,6 +36,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -132,8 +136,7 @@ class AccessTest {
     }
 
     private void serve() {
-        http = resources.add(
-                HttpAdapter.builder(node).address("localhost:0").access(file).start());
+        http = resources.add(Loopback.serve(node, file));
     }
 
     private RawHttp.RawResponse request(String token, String line, String body, String... headers) throws IOException {
@@ -141,8 +144,7 @@ class AccessTest {
         if (token != null) {
             all.add("Authorization: Bearer " + token);
         }
-        return RawHttp.once(
-                http.address(), line + " HTTP/1.1", all, body == null ? null : body.getBytes(StandardCharsets.UTF_8));
+        return RawHttp.once(http.address(), line, body, all.toArray(String[]::new));
     }
 
     private static TreeMap<String, String> roles() {
@@ -306,8 +308,9 @@ class AccessTest {
         assertThat(orders.poll()).isEqualTo("first");
         for (String verb : List.of("receive", "lease")) {
             await().until(() -> http.inFlightCount() == 0);
-            var waiting = CompletableFuture.supplyAsync(() -> longPoll(worker, verb));
-            var staying = CompletableFuture.supplyAsync(() -> longPoll(other, verb));
+            String longPoll = "POST /queues/orders/" + verb + "?wait=60s";
+            var waiting = requestAsync(worker, longPoll, "");
+            var staying = requestAsync(other, longPoll, "");
             await().until(() -> http.inFlightCount() == 2);
             String before = Files.readString(file);
             Files.writeString(file, before.replaceFirst("worker", "# worker"));
@@ -335,15 +338,8 @@ class AccessTest {
             }
             return method.invoke(node, arguments);
         });
-        http = resources.add(
-                HttpAdapter.builder(slow).address("localhost:0").access(file).start());
-        var backup = CompletableFuture.supplyAsync(() -> {
-            try {
-                return request(ops, "GET /backup", null);
-            } catch (IOException e) {
-                throw new java.io.UncheckedIOException(e);
-            }
-        });
+        http = resources.add(Loopback.serve(slow, file));
+        var backup = requestAsync(ops, "GET /backup", null);
         try {
             await().until(() -> http.inFlightCount() == 1);
             Files.writeString(file, "# nobody\n");
@@ -433,12 +429,14 @@ class AccessTest {
         }
     }
 
-    private RawHttp.RawResponse longPoll(String token, String verb) {
-        try {
-            return request(token, "POST /queues/orders/" + verb + "?wait=60s", "");
-        } catch (IOException e) {
-            throw new java.io.UncheckedIOException(e);
-        }
+    private CompletableFuture<RawHttp.RawResponse> requestAsync(String token, String line, String body) {
+        return CompletableFuture.supplyAsync(() -> {
+            try {
+                return request(token, line, body);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        });
     }
 
     @Test
@@ -457,9 +455,53 @@ class AccessTest {
     }
 
     private CancelResult cancelFirst(String token) {
-        try (RaftQueueClient client =
-                RaftQueueClient.builder().to(http.address()).token(token).open()) {
+        try (RaftQueueClient client = Loopback.connect(http, token)) {
             return client.queue("orders", String.class).cancel(1);
         }
+    }
+
+    /** The Java client is limited to the roles of its token, and forbidden calls fail immediately, even blocking ones. */
+    @Test
+    void eachRoleAllowsOnlyItsOperations() throws Exception {
+        String sends = token("shop", "send", "orders");
+        String receives = token("worker", "receive", "orders");
+        serve();
+        try (RaftQueueClient shop = Loopback.connect(http, sends);
+                RaftQueueClient worker = Loopback.connect(http, receives);
+                RaftQueueClient unauthenticated = Loopback.connect(http, "rq_of_another_cluster")) {
+            RaftQueue<String> out = shop.queue("orders", PayloadCodec.string());
+            assertThat(out.send("a")).isEqualTo(1);
+            assertForbidden(out::poll);
+            assertForbidden(out::take);
+            assertForbidden(out::size);
+            assertForbidden(out::peek);
+            assertForbidden(out::purge);
+            assertForbidden(() -> out.configure(settings -> QueueSettings.DEFAULTS.maxMessages(1)));
+            assertForbidden(() -> shop.queue("mails", PayloadCodec.string()).send("b"));
+            assertThat(out.send("c")).isEqualTo(2);
+
+            RaftQueue<String> in = worker.queue("orders", PayloadCodec.string());
+            RaftQueue<String> mails = worker.queue("mails", PayloadCodec.string());
+            assertForbidden(() -> mails.send("b"));
+            assertForbidden(mails::size);
+            assertThat(in.size()).isEqualTo(2);
+            assertThat(in.poll()).isEqualTo("a");
+            assertForbidden(mails::take);
+            assertThat(in.take()).as("although another queue is forbidden").isEqualTo("c");
+            assertThat(in.poll()).isNull();
+            assertForbidden(() -> in.send("b"));
+            assertThat(worker.queues()).extracting(QueueStats::name).doesNotContain("mails");
+
+            assertForbidden(
+                    () -> unauthenticated.queue("orders", PayloadCodec.string()).send("d"));
+            assertForbidden(
+                    () -> unauthenticated.queue("orders", PayloadCodec.string()).take());
+            assertForbidden(() -> unauthenticated.awaitReady(Duration.ofSeconds(5)));
+        }
+        assertThat(node.queueStats("orders").sent()).isEqualTo(2);
+    }
+
+    private static void assertForbidden(ThrowingCallable call) {
+        assertThatThrownBy(call).isInstanceOf(NotAllowedException.class);
     }
 }

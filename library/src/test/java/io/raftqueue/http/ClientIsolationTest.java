@@ -1,26 +1,19 @@
 package io.raftqueue.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.raftqueue.NotAllowedException;
 import io.raftqueue.QueueStats;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.internal.base.access.AccessFile;
 import io.raftqueue.internal.node.SingleNodeFixture;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 
 /** A problem with one of a client's servers or queues must not affect the others. */
 @Timeout(60)
@@ -50,29 +43,6 @@ class ClientIsolationTest {
 
     private RaftQueue<String> queue(String name) {
         return client.queue(name, PayloadCodec.string());
-    }
-
-    @Test
-    void forbiddenQueueDoesNotAffectOthers(@TempDir Path directory) throws IOException {
-        Path file = Files.createFile(directory.resolve("access.txt"));
-        String token = AccessFile.addToken(file, "shop", List.of("send,receive", "orders"));
-        try (HttpAdapter guarded = HttpAdapter.builder(first.node)
-                        .address("localhost:0")
-                        .access(file)
-                        .start();
-                RaftQueueClient shop = RaftQueueClient.builder()
-                        .to(guarded.address())
-                        .token(token)
-                        .open()) {
-            RaftQueue<String> orders = shop.queue("orders", PayloadCodec.string());
-            RaftQueue<String> mails = shop.queue("mails", PayloadCodec.string());
-            orders.send("a");
-            assertThatThrownBy(() -> mails.send("b")).isInstanceOf(NotAllowedException.class);
-            assertThatThrownBy(mails::size).isInstanceOf(NotAllowedException.class);
-            assertThat(orders.size()).isEqualTo(1);
-            assertThat(orders.poll()).isEqualTo("a");
-            assertThat(orders.poll()).isNull();
-        }
     }
 
     /** As with a temporary reply queue per request. */

@@ -61,10 +61,7 @@ class ClientPutBackTest {
     }
 
     private HttpAdapter serve(RaftNode node) {
-        return resources.add(HttpAdapter.builder(node)
-                .address("localhost:0")
-                .access(directory.resolve("access.txt"))
-                .start());
+        return resources.add(Loopback.serve(node, directory.resolve("access.txt")));
     }
 
     private static RaftQueue<String> orders(RaftNode node) {

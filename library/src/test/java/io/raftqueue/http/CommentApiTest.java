@@ -3,7 +3,6 @@ package io.raftqueue.http;
 import static io.raftqueue.http.RawHttp.assertStatus;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.RaftNode;
 import io.raftqueue.internal.http.json.Json;
 import io.raftqueue.internal.node.SingleNodeFixture;
@@ -24,7 +23,7 @@ class CommentApiTest {
             + " \"content\": \"This is a sample comment.\"}";
 
     private RaftNode node;
-    private HttpAdapter http;
+    HttpAdapter http;
 
     RaftNode startNode() {
         var fixture = SingleNodeFixture.forLargeMessages();
@@ -32,18 +31,10 @@ class CommentApiTest {
         return fixture.node;
     }
 
-    String address() {
-        return http.address();
-    }
-
-    int inFlightCount() {
-        return http.inFlightCount();
-    }
-
     @BeforeEach
     void start() {
         node = startNode();
-        http = HttpAdapter.builder(node).address("localhost:0").start();
+        http = Loopback.serve(node);
     }
 
     @AfterEach
@@ -218,8 +209,7 @@ class CommentApiTest {
 
     @Test
     void longPollReceivesNewMessage() throws Exception {
-        try (var receiver = new RawHttp(http.address())) {
-            receiver.write("GET /receive?wait=20s HTTP/1.1\r\nHost: x\r\n\r\n");
+        try (var receiver = RawHttp.begin(http.address(), "GET /receive?wait=20s")) {
             send("{\"content\":\"late\"}");
 
             assertThat(receiver.read().text()).isEqualTo("{\"Data\":{\"content\":\"late\"}}\n");
@@ -242,7 +232,7 @@ class CommentApiTest {
         assertThat(stats.header("Content-Type")).isEqualTo("application/json");
         assertThat(stats.text()).startsWith("{\"").endsWith("\"}\n");
         var keys = new ArrayList<String>();
-        new ObjectMapper().readTree(stats.body()).properties().forEach(property -> {
+        stats.json().properties().forEach(property -> {
             keys.add(property.getKey());
             assertThat(property.getValue().isTextual()).isTrue();
         });
@@ -266,13 +256,13 @@ class CommentApiTest {
 
     @Test
     void headIsGetWithoutABodyOnReadsOnly() throws IOException {
-        var head = RawHttp.once(http.address(), "HEAD /stats HTTP/1.1", List.of(), null);
+        var head = RawHttp.once(http.address(), "HEAD /stats", null);
         assertStatus(200, head);
         assertThat(head.header("Content-Length"))
                 .isEqualTo("" + get("/stats").text().getBytes(StandardCharsets.UTF_8).length);
 
         send(SAMPLE);
-        var rejected = RawHttp.once(http.address(), "HEAD /recieve HTTP/1.1", List.of(), null);
+        var rejected = RawHttp.once(http.address(), "HEAD /recieve", null);
         assertStatus(405, rejected);
         assertThat(rejected.header("Allow")).isEqualTo("GET");
         assertThat(get("/recieve").header("Message-Id")).isEqualTo("1");
@@ -318,7 +308,7 @@ class CommentApiTest {
     }
 
     private RawHttp.RawResponse get(String path) throws IOException {
-        return RawHttp.once(http.address(), "GET " + path + " HTTP/1.1", List.of(), null);
+        return RawHttp.once(http.address(), "GET " + path, null);
     }
 
     private RawHttp.RawResponse request(String line, List<String> headers, String body) throws IOException {

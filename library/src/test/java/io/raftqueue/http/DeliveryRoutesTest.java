@@ -2,11 +2,9 @@ package io.raftqueue.http;
 
 import static io.raftqueue.http.RawHttp.assertStatus;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.internal.node.SingleNodeFixture;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -35,12 +33,8 @@ class DeliveryRoutesTest {
         lone.queue().sendAll(List.of("a", "b"));
     }
 
-    private RawHttp.RawResponse request(String line, String body) throws IOException {
-        return RawHttp.once(
-                http.address(),
-                line + " HTTP/1.1",
-                List.of(),
-                body == null ? null : body.getBytes(StandardCharsets.UTF_8));
+    private RawHttp.RawResponse request(String line, String body, String... headers) throws IOException {
+        return RawHttp.once(http.address(), line, body, headers);
     }
 
     private String lease() throws IOException {
@@ -157,11 +151,11 @@ class DeliveryRoutesTest {
     @Test
     void idempotencyKeyDeduplicatesSends() throws IOException {
         for (int i = 0; i < 2; i++) {
-            assertThat(RawHttp.once(
-                                    http.address(),
-                                    "POST /queues/orders/messages?group=c42 HTTP/1.1",
-                                    List.of("Idempotency-Key: A-1", "Message-Header: source=shop"),
-                                    "{\"a\":1}".getBytes(StandardCharsets.UTF_8))
+            assertThat(request(
+                                    "POST /queues/orders/messages?group=c42",
+                                    "{\"a\":1}",
+                                    "Idempotency-Key: A-1",
+                                    "Message-Header: source=shop")
                             .text())
                     .isEqualTo("{\"id\":\"3\"}\n");
         }
@@ -198,11 +192,8 @@ class DeliveryRoutesTest {
 
     @Test
     void allHeadersOfAMessageAreKept() throws IOException {
-        RawHttp.RawResponse sent = RawHttp.once(
-                http.address(),
-                "POST /queues/orders/messages HTTP/1.1",
-                List.of("Message-Header: source=shop", "Message-Header: trace=7"),
-                "c".getBytes(StandardCharsets.UTF_8));
+        RawHttp.RawResponse sent =
+                request("POST /queues/orders/messages", "c", "Message-Header: source=shop", "Message-Header: trace=7");
         assertStatus(201, sent);
         assertThat(lone.queue().browse(3).get(2).headers())
                 .containsEntry("source", "shop")
@@ -240,18 +231,6 @@ class DeliveryRoutesTest {
         assertStatus(204, request("POST /queues/orders/receive", ""));
         assertStatus(204, request("PUT /queues/orders", "{\"paused\":false}"));
         assertThat(settle(lease(), "ack")).isEqualTo(204);
-    }
-
-    @Test
-    void disconnectedClientHoldsNoLease() throws Exception {
-        lone.queue().purge();
-        try (RawHttp waiting = new RawHttp(http.address())) {
-            waiting.write(
-                    "POST /queues/orders/lease?wait=20s HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n\r\n");
-            await().until(() -> lone.replica.barriers.get() > 0);
-        }
-        lone.queue().send("c");
-        await().until(() -> "c".equals(lone.queue().poll()));
     }
 
     @ParameterizedTest

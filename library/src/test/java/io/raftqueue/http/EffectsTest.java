@@ -1,10 +1,10 @@
 package io.raftqueue.http;
 
+import static io.raftqueue.http.RawHttp.assertStatus;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.CancelResult;
 import io.raftqueue.DeadLetters;
 import io.raftqueue.Delivery;
@@ -28,7 +28,6 @@ import io.raftqueue.internal.model.spi.InternalNode;
 import io.raftqueue.jmx.QueueBeans;
 import io.raftqueue.testing.TestClock;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -495,11 +494,12 @@ class EffectsTest extends ServedNodeFixture {
             String body = "{\"QueueUrl\":\"http://localhost/000000000000/" + target.name() + "\"," + fields + "}";
             RawHttp.RawResponse response = RawHttp.once(
                     http.address(),
-                    "POST / HTTP/1.1",
-                    List.of("X-Amz-Target: AmazonSQS." + action, "Content-Type: application/x-amz-json-1.0"),
-                    body.getBytes(StandardCharsets.UTF_8));
-            assertThat(response.status()).as(response.text()).isEqualTo(200);
-            return new ObjectMapper().readTree(response.body());
+                    "POST /",
+                    body,
+                    "X-Amz-Target: AmazonSQS." + action,
+                    "Content-Type: application/x-amz-json-1.0");
+            assertStatus(200, response);
+            return response.json();
         }
 
         /** Dead letters that fail together move together, as far as they fit. */
@@ -555,14 +555,8 @@ class EffectsTest extends ServedNodeFixture {
 
         /** Returns the warning of the response, or an empty text. */
         String request(String request, String body) throws IOException {
-            return Objects.toString(
-                    RawHttp.once(
-                                    http.address(),
-                                    request.replace(" ", " /queues/" + name) + " HTTP/1.1",
-                                    List.of(),
-                                    body.getBytes(StandardCharsets.UTF_8))
-                            .header("Queue-Warning"),
-                    "");
+            String line = request.replace(" ", " /queues/" + name);
+            return Objects.toString(RawHttp.once(http.address(), line, body).header("Queue-Warning"), "");
         }
     }
 }

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.ErrorCause;
 import io.raftqueue.ErrorCode;
 import io.raftqueue.InvalidRequestException;
@@ -19,12 +18,10 @@ import io.raftqueue.TestNodes;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.testing.TestCluster;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
-import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.function.Consumer;
@@ -65,7 +62,7 @@ class ErrorCausesTest {
                 .maxHeapBytes(16 << 20)
                 .start();
         node.awaitReady(Duration.ofMinutes(1));
-        http = HttpAdapter.builder(node).address("localhost:0").start();
+        http = Loopback.serve(node);
         client = RaftQueueClient.builder().to(http.address()).open();
     }
 
@@ -92,13 +89,8 @@ class ErrorCausesTest {
     /** Returns the detail of the problem. */
     private static String assertProblem(ErrorCause expected, String line, String body, String... headers)
             throws IOException {
-        JsonNode problem = new ObjectMapper()
-                .readTree(RawHttp.once(
-                                http.address(),
-                                line + " HTTP/1.1",
-                                List.of(headers),
-                                body.replace('\'', '"').getBytes(StandardCharsets.UTF_8))
-                        .body());
+        JsonNode problem = RawHttp.once(http.address(), line, body.replace('\'', '"'), headers)
+                .json();
         assertThat(Stream.of("code", "queue", "tenant")
                         .map(field -> problem.path(field).textValue()))
                 .as("%s", problem)
@@ -241,8 +233,7 @@ class ErrorCausesTest {
     void readinessHasACode() throws IOException {
         assertThat(node.status().notReadyCode()).isNull();
         RaftNode closed = TestNodes.temporary();
-        try (HttpAdapter served =
-                HttpAdapter.builder(closed).address("localhost:0").start()) {
+        try (HttpAdapter served = Loopback.serve(closed)) {
             closed.close();
             assertThat(closed.status().notReadyCode()).isEqualTo(ErrorCode.CLOSING);
             assertThat(RawHttp.once(served.address(), "GET /readyz", "").head()).contains("Raftqueue-Code: closing");

@@ -7,9 +7,7 @@ import io.raftqueue.SendOptions;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.node.SingleNodeFixture;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
@@ -36,14 +34,8 @@ class ExtendTimeToLiveTest {
     }
 
     private int put(String query, String settings) throws IOException {
-        try (var http = HttpAdapter.builder(fixture.node).address("localhost:0").start()) {
-            return RawHttp.once(
-                            http.address(),
-                            "PUT /queues/q" + query + " HTTP/1.1",
-                            List.of(),
-                            settings.getBytes(StandardCharsets.UTF_8))
-                    .status();
-        }
+        return RawHttp.once(fixture.serve().address(), "PUT /queues/q" + query, settings)
+                .status();
     }
 
     @Test

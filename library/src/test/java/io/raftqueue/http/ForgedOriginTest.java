@@ -12,10 +12,6 @@ import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.base.access.AccessFile;
 import java.io.IOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,10 +35,7 @@ class ForgedOriginTest {
         String outsider = AccessFile.addToken(file, "outsider", List.of("send,receive", "dead,inbox"));
         String insider = AccessFile.addToken(file, "insider", List.of("send,receive", "dead,inbox,payments"));
         try (RaftNode node = RaftNode.temporary();
-                HttpAdapter http = HttpAdapter.builder(node)
-                        .address("localhost:0")
-                        .access(file)
-                        .start()) {
+                HttpAdapter http = Loopback.serve(node, file)) {
             RaftQueue<EncodedMessage> dead = node.queue("dead", PayloadCodec.raw());
             RaftQueue<String> payments = node.queue("payments", PayloadCodec.string());
             dead.configure(settings -> settings);
@@ -70,8 +63,7 @@ class ForgedOriginTest {
         String fields = "\"payload\":\"%s\",\"contentType\":\"text/plain\",\"headers\":{\":origin\":\"%s\"}"
                 .formatted(text, ORIGIN);
         String sends = "{\"sends\":[{\"queue\":\"dead\"," + fields + "}]}";
-        try (RaftQueueClient client =
-                RaftQueueClient.builder().to(http.address()).token(token).open()) {
+        try (RaftQueueClient client = Loopback.connect(http, token)) {
             RaftQueue<EncodedMessage> dead = client.queue("dead", PayloadCodec.raw());
             RaftQueue<String> inbox = client.queue("inbox", PayloadCodec.string());
             inbox.sendAll(List.of("a", "b"));
@@ -87,14 +79,13 @@ class ForgedOriginTest {
         }
     }
 
-    private static void post(HttpAdapter http, String token, String path, String json)
-            throws IOException, InterruptedException {
-        HttpRequest request = HttpRequest.newBuilder(URI.create("http://" + http.address() + path))
-                .header("Authorization", "Bearer " + token)
-                .header("Content-Type", "application/json")
-                .POST(HttpRequest.BodyPublishers.ofString(json))
-                .build();
-        HttpResponse<String> response = HttpClient.newHttpClient().send(request, HttpResponse.BodyHandlers.ofString());
-        assertThat(response.statusCode()).as(response.body()).isBetween(200, 201);
+    private static void post(HttpAdapter http, String token, String path, String json) throws IOException {
+        RawHttp.RawResponse response = RawHttp.once(
+                http.address(),
+                "POST " + path,
+                json,
+                "Authorization: Bearer " + token,
+                "Content-Type: application/json");
+        assertThat(response.status()).as(response.text()).isBetween(200, 201);
     }
 }

@@ -5,14 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftNodeBuilder;
 import io.raftqueue.internal.node.ClusterFixture;
 import io.raftqueue.simulation.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -58,7 +56,7 @@ class HttpClusterTest {
     private void start(boolean first) throws IOException {
         RaftNode node =
                 cluster.startAt(https.size() + 1, first ? RaftNodeBuilder::bootstrap : RaftNodeBuilder::awaitJoin);
-        https.add(HttpAdapter.builder(node).address("localhost:0").start());
+        https.add(Loopback.serve(node));
     }
 
     @Test
@@ -83,8 +81,7 @@ class HttpClusterTest {
     @Test
     void aReceiverWaitsOnOneNodeForAMessageSentThroughAnother() throws IOException {
         startCluster();
-        try (var receiver = new RawHttp(https.get(1).address())) {
-            receiver.write("GET /receive?wait=20s HTTP/1.1\r\nHost: x\r\n\r\n");
+        try (var receiver = RawHttp.begin(https.get(1).address(), "GET /receive?wait=20s")) {
             send(2, "late");
 
             assertThat(receiver.read().text()).isEqualTo("{\"Data\":{\"content\":\"late\"}}\n");
@@ -102,8 +99,7 @@ class HttpClusterTest {
         int rounds = 150;
         for (int i = 0; i < rounds; i++) {
             String content = "m" + i;
-            HttpAdapter closing =
-                    HttpAdapter.builder(cluster.node(2)).address("localhost:0").start();
+            HttpAdapter closing = Loopback.serve(cluster.node(2));
             String path = random.nextBoolean() ? "GET /recieve?wait=20s" : "POST /queues/default/receive?wait=20s";
             CompletableFuture<Integer> sent = CompletableFuture.completedFuture(0);
             try (var waiter = new RawHttp(closing.address())) {
@@ -142,16 +138,6 @@ class HttpClusterTest {
         assertThat(delivered).as("seed " + seed + ": both outcomes occurred").isBetween(1, rounds - 1);
     }
 
-    @Test
-    void writeWithoutLeaderTimesOutUnapplied() throws IOException {
-        start(false);
-        for (String change : List.of("PUT /queues/q", "DELETE /queues/q", "POST /queues/q/messages")) {
-            var response = RawHttp.once(https.get(0).address(), change + "?timeout=100ms", "");
-            assertThat(response.status()).as(change).isEqualTo(503);
-            assertThat(response.text()).contains("not-applied:no-leader", "leader unknown");
-        }
-    }
-
     private int status(int node, String content) {
         try {
             return send(node, content).status();
@@ -167,11 +153,8 @@ class HttpClusterTest {
 
         assertStatus(201, join(2, "node02", cluster.raftAddress(2)));
         assertStatus(409, join(1, "node02", "localhost:" + FreePorts.one()));
-        var unreachable = RawHttp.once(
-                https.get(0).address(),
-                "POST /join?timeout=2s HTTP/1.1",
-                List.of(),
-                bytes("{\"id\":\"node04\",\"address\":\"localhost:" + FreePorts.one() + "\"}"));
+        var unreachable = request(
+                0, "POST /join?timeout=2s", "{\"id\":\"node04\",\"address\":\"localhost:" + FreePorts.one() + "\"}");
         assertStatus(502, unreachable);
         assertThat(unreachable.text()).contains("urn:raftqueue:not-applied:unreachable");
 
@@ -180,8 +163,7 @@ class HttpClusterTest {
 
     /** Omits roles, terms and reachability, which a pause of one node changes. */
     private List<List<String>> membership() throws IOException {
-        JsonNode members =
-                new ObjectMapper().readTree(get(0, "/members").body()).required("members");
+        JsonNode members = get(0, "/members").json().required("members");
         return List.of(
                 members.findValuesAsText("id"),
                 members.findValuesAsText("raftAddress"),
@@ -191,8 +173,8 @@ class HttpClusterTest {
     @Test
     void onlyKnownMembersCanBeRemoved() throws IOException {
         startCluster();
-        assertStatus(404, request(1, "DELETE /members/node09"));
-        assertStatus(204, request(1, "DELETE /members/node03"));
+        assertStatus(404, request(1, "DELETE /members/node09", null));
+        assertStatus(204, request(1, "DELETE /members/node03", null));
 
         await().untilAsserted(() ->
                 assertThat(get(0, "/members").text()).contains("node02").doesNotContain("node03"));
@@ -211,8 +193,7 @@ class HttpClusterTest {
         https.get(1).close();
         cluster.stop(2);
         long start = System.nanoTime();
-        var rejected = RawHttp.once(
-                https.get(2).address(), "POST /send?timeout=1s HTTP/1.1", List.of(), bytes("{\"content\":\"lost?\"}"));
+        var rejected = request(2, "POST /send?timeout=1s", "{\"content\":\"lost?\"}");
         assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofSeconds(9));
         // A leader that has not yet noticed its isolation has appended the entry, so the outcome is unknown.
         assertThat(rejected.status()).isIn(503, 504);
@@ -223,7 +204,7 @@ class HttpClusterTest {
                                 : "urn:raftqueue:may-have-been-applied:outcome-unknown");
 
         await().untilAsserted(() -> {
-            var later = RawHttp.once(https.get(2).address(), "GET /recieve?timeout=200ms HTTP/1.1", List.of(), null);
+            var later = request(2, "GET /recieve?timeout=200ms", null);
             assertStatus(503, later);
             assertThat(later.header("Retry-After")).isEqualTo("1");
         });
@@ -242,37 +223,26 @@ class HttpClusterTest {
         assertStatus(200, get(0, "/stats"));
         assertThat(get(0, "/").text()).contains("id: node01\n", "leader: none known\n");
         assertThat(get(0, "/readyz").text()).contains("[-] member: ", "[-] leader: ");
-        var response =
-                RawHttp.once(https.get(0).address(), "POST /send?timeout=100ms HTTP/1.1", List.of(), bytes("{}"));
-        assertStatus(503, response);
-        assertThat(response.text()).contains("urn:raftqueue:not-applied:no-leader");
+        for (String change : List.of("POST /send", "PUT /queues/q", "DELETE /queues/q", "POST /queues/q/messages")) {
+            var response = request(0, change + "?timeout=100ms", change.equals("POST /send") ? "{}" : "");
+            assertThat(response.status()).as(change).isEqualTo(503);
+            assertThat(response.text()).contains("urn:raftqueue:not-applied:no-leader", "leader unknown");
+        }
     }
 
     private RawHttp.RawResponse send(int node, String content) throws IOException {
-        return RawHttp.once(
-                https.get(node).address(),
-                "POST /send HTTP/1.1",
-                List.of(),
-                bytes("{\"content\":\"" + content + "\"}"));
+        return request(node, "POST /send", "{\"content\":\"" + content + "\"}");
     }
 
     private RawHttp.RawResponse join(int through, String id, String address) throws IOException {
-        return RawHttp.once(
-                https.get(through).address(),
-                "POST /join?timeout=20s HTTP/1.1",
-                List.of(),
-                bytes("{\"id\":\"" + id + "\",\"address\":\"" + address + "\"}"));
+        return request(through, "POST /join?timeout=20s", "{\"id\":\"" + id + "\",\"address\":\"" + address + "\"}");
     }
 
     private RawHttp.RawResponse get(int node, String path) throws IOException {
-        return request(node, "GET " + path);
+        return request(node, "GET " + path, null);
     }
 
-    private RawHttp.RawResponse request(int node, String line) throws IOException {
-        return RawHttp.once(https.get(node).address(), line + " HTTP/1.1", List.of(), null);
-    }
-
-    private static byte[] bytes(String text) {
-        return text.getBytes(StandardCharsets.UTF_8);
+    private RawHttp.RawResponse request(int node, String line, String body) throws IOException {
+        return RawHttp.once(https.get(node).address(), line, body);
     }
 }

@@ -11,11 +11,11 @@ import io.raftqueue.internal.http.server.Limits;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.node.InMemoryReplica;
 import io.raftqueue.internal.node.SingleNodeFixture;
+import io.raftqueue.simulation.Resources;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -32,12 +32,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("campaign")
 class HttpLimitsTest {
     private static final int LIMIT = 1 << 20;
+    private static final String LONG_POLL = "GET /receive?wait=60s";
 
     @AutoClose
     private final SingleNodeFixture fixture = SingleNodeFixture.forLargeMessages();
 
     private final RaftNode node = fixture.node;
     private final InMemoryReplica replica = fixture.replica;
+    private final Resources clients = new Resources();
     private HttpAdapter http;
 
     private void start(UnaryOperator<Limits> tuning) {
@@ -66,7 +68,8 @@ class HttpLimitsTest {
     }
 
     @AfterEach
-    void stop() {
+    void stop() throws Exception {
+        clients.close();
         // No test may leak a request.
         await().until(() -> http.inFlightCount() == 0);
         http.close();
@@ -102,10 +105,7 @@ class HttpLimitsTest {
     @Test
     void bodyAtLimitRoundTrips() throws IOException {
         start(l -> l);
-        String content = "x".repeat(LIMIT - "{\"content\":\"\"}".length());
-        byte[] body = ("{\"content\":\"" + content + "\"}").getBytes(StandardCharsets.UTF_8);
-
-        assertStatus(201, RawHttp.once(http.address(), "POST /send HTTP/1.1", List.of(), body));
+        send("x".repeat(LIMIT - "{\"content\":\"\"}".length()));
         assertThat(get("/recieve").body()).hasSize(LIMIT + "{\"Data\":}\n".length());
     }
 
@@ -127,8 +127,7 @@ class HttpLimitsTest {
     void hugeContentLengthsAreRejected() throws IOException {
         start(l -> l);
         for (String length : List.of("99999999999999999999", "9223372036854775807", "2147483648")) {
-            var response =
-                    RawHttp.once(http.address(), "POST /send HTTP/1.1", List.of("Content-Length: " + length), null);
+            var response = RawHttp.once(http.address(), "POST /send", null, "Content-Length: " + length);
             assertThat(response.status()).isIn(400, 413);
         }
         assertStatus(200, get("/stats"));
@@ -159,9 +158,7 @@ class HttpLimitsTest {
             second.socket.setSoTimeout(100);
             await().until(() -> isRejected(first) || isRejected(second));
         }
-        assertStatus(
-                201,
-                RawHttp.once(http.address(), "POST /send HTTP/1.1", List.of(), "{}".getBytes(StandardCharsets.UTF_8)));
+        assertStatus(201, RawHttp.once(http.address(), "POST /send", "{}"));
     }
 
     private static boolean isRejected(RawHttp client) throws IOException {
@@ -175,36 +172,37 @@ class HttpLimitsTest {
     @Test
     void excessLongPollsAreRejectedAndOthersAreServed() throws Exception {
         start(l -> requests(l, 4));
-        var waiting = new ArrayList<RawHttp>();
-        try {
-            for (int i = 0; i < 3; i++) {
-                waiting.add(begin("GET /receive?wait=60s"));
-            }
-            await().until(() -> fixture.waiting("default") == 3);
+        for (int waiting = 1; waiting <= 3; waiting++) {
+            beginLongPoll(LONG_POLL, waiting);
+        }
 
-            var response = get("/receive?wait=60s");
-            assertStatus(429, response);
-            assertThat(response.header("Retry-After")).isEqualTo("1");
-            await().until(() ->
-                    http.inFlightCount() == 3); // the rejected request completes shortly after its response is read
-            assertStatus(200, get("/queues"));
-        } finally {
-            for (RawHttp client : waiting) {
-                client.close();
-            }
-        }
+        var response = get("/receive?wait=60s");
+
+        assertStatus(429, response);
+        assertThat(response.header("Retry-After")).isEqualTo("1");
+        await().until(() ->
+                http.inFlightCount() == 3); // the rejected request completes shortly after its response is read
+        assertStatus(200, get("/queues"));
+
         // Disconnecting frees their slots.
+        clients.close();
         await().until(() -> http.inFlightCount() == 0);
-        try (RawHttp next = begin("GET /receive?wait=60s")) {
-            await().until(() -> fixture.waiting("default") == 1);
-            assertThat(next.socket.isConnected()).isTrue();
-        }
+        beginLongPoll(LONG_POLL, 1);
     }
 
     private RawHttp begin(String line) throws IOException {
-        var client = new RawHttp(http.address());
-        client.write(line + " HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n\r\n");
+        return RawHttp.begin(http.address(), line);
+    }
+
+    /** Returns once this many callers wait for the default queue. */
+    private RawHttp beginLongPoll(String line, int waiting) throws IOException {
+        RawHttp client = clients.add(begin(line));
+        await().until(() -> fixture.waiting("default") == waiting);
         return client;
+    }
+
+    private void send(String content) throws IOException {
+        assertStatus(201, RawHttp.once(http.address(), "POST /send", "{\"content\":\"" + content + "\"}"));
     }
 
     @Test
@@ -230,20 +228,14 @@ class HttpLimitsTest {
     @Test
     void idleConnectionsDoNotBlockOthers() throws Exception {
         start(l -> connections(l, 4));
-        var idleClients = new ArrayList<RawHttp>();
-        try (RawHttp waiting = begin("GET /receive?wait=60s")) {
-            await().until(() -> fixture.waiting("default") == 1);
-            for (int i = 0; i < 10; i++) {
-                idleClients.add(new RawHttp(http.address()));
-                assertStatus(200, get("/livez"));
-            }
-            node.queue("default", PayloadCodec.raw()).send(message("for who waits"));
-            assertThat(waiting.read().text()).contains("for who waits");
-        } finally {
-            for (RawHttp client : idleClients) {
-                client.close();
-            }
+        RawHttp waiting = beginLongPoll(LONG_POLL, 1);
+        for (int i = 0; i < 10; i++) {
+            clients.add(new RawHttp(http.address()));
+            assertStatus(200, get("/livez"));
         }
+
+        node.queue("default", PayloadCodec.raw()).send(message("for who waits"));
+        assertThat(waiting.read().text()).contains("for who waits");
     }
 
     /** The server stops accepting during a burst, and must resume afterwards, however the connections ended. */
@@ -251,19 +243,11 @@ class HttpLimitsTest {
     void afterManyBurstsOfConnectionsTheNextIsServed() throws Exception {
         start(l -> connections(l, 40));
         for (int burst = 0; burst < Integer.getInteger("http.bursts", 10); burst++) {
-            var clients = new ArrayList<RawHttp>();
-            try {
-                for (int i = 0; i < 400; i++) {
-                    var client = new RawHttp(http.address());
-                    clients.add(client);
-                    endInSomeWay(client, i % 8);
-                }
-                assertThat(get("/livez").status()).as("in burst %d", burst).isEqualTo(200);
-            } finally {
-                for (RawHttp client : clients) {
-                    client.close();
-                }
+            for (int i = 0; i < 400; i++) {
+                endInSomeWay(clients.add(new RawHttp(http.address())), i % 8);
             }
+            assertThat(get("/livez").status()).as("in burst %d", burst).isEqualTo(200);
+            clients.close();
             assertThat(get("/livez").status()).as("after burst %d", burst).isEqualTo(200);
         }
     }
@@ -288,38 +272,23 @@ class HttpLimitsTest {
     @Test
     void unfinishedBodiesDoNotBlockOthers() throws Exception {
         start(l -> connections(l, 4));
-        var endless = new ArrayList<RawHttp>();
-        try {
-            for (int i = 0; i < 10; i++) {
-                var client = new RawHttp(http.address());
-                client.write("POST /send HTTP/1.1\r\nHost: x\r\nContent-Length: 100\r\n\r\n{");
-                endless.add(client);
-                assertStatus(200, get("/queues"));
-            }
-            await("evicted requests have completed").until(() -> http.inFlightCount() <= 4);
-        } finally {
-            for (RawHttp client : endless) {
-                client.close();
-            }
+        for (int i = 0; i < 10; i++) {
+            RawHttp endless = clients.add(new RawHttp(http.address()));
+            endless.write("POST /send HTTP/1.1\r\nHost: x\r\nContent-Length: 100\r\n\r\n{");
+            assertStatus(200, get("/queues"));
         }
+        await("evicted requests have completed").until(() -> http.inFlightCount() <= 4);
     }
 
     @Test
     void longPollsCannotUseAllConnections() throws Exception {
         start(l -> connections(l, 4));
-        var waiting = new ArrayList<RawHttp>();
-        try {
-            for (int i = 0; i < 3; i++) {
-                waiting.add(begin("GET /receive?wait=60s"));
-            }
-            await().until(() -> fixture.waiting("default") == 3);
-            assertStatus(429, get("/receive?wait=60s"));
-            assertStatus(200, get("/livez"));
-        } finally {
-            for (RawHttp client : waiting) {
-                client.close();
-            }
+        for (int waiting = 1; waiting <= 3; waiting++) {
+            beginLongPoll(LONG_POLL, waiting);
         }
+
+        assertStatus(429, get("/receive?wait=60s"));
+        assertStatus(200, get("/livez"));
     }
 
     @Test
@@ -354,29 +323,18 @@ class HttpLimitsTest {
         assertStatus(200, get("/queues/later/messages"));
     }
 
-    @Test
-    void disconnectDuringLongPollLosesNoMessage() throws Exception {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void disconnectDuringLongPollLosesNoMessage(boolean resets) throws Exception {
         start(l -> l);
-        var disconnecting = new RawHttp(http.address());
-        disconnecting.write("GET /receive?wait=60s HTTP/1.1\r\nHost: x\r\n\r\n");
-        await().until(() -> fixture.waiting("default") == 1);
-        disconnecting.close();
-        await().until(() -> fixture.waiting("default") == 0);
+        RawHttp disconnecting = beginLongPoll(LONG_POLL, 1);
 
-        RawHttp.once(http.address(), "POST /send HTTP/1.1", List.of(), "{}".getBytes(StandardCharsets.UTF_8));
+        disconnecting.socket.setSoLinger(resets, 0);
+        disconnecting.close();
+
+        await().until(() -> fixture.waiting("default") == 0);
+        send("kept");
         assertThat(get("/recieve").header("Message-Id")).isEqualTo("1");
-    }
-
-    @Test
-    void resetEndsLongPoll() throws Exception {
-        start(l -> l);
-        var disconnecting = new RawHttp(http.address());
-        disconnecting.write("GET /receive?wait=60s HTTP/1.1\r\nHost: x\r\n\r\n");
-        await().until(() -> fixture.waiting("default") == 1);
-        disconnecting.socket.setSoLinger(true, 0);
-        disconnecting.close();
-
-        await().until(() -> fixture.waiting("default") == 0);
     }
 
     @Test
@@ -386,13 +344,8 @@ class HttpLimitsTest {
             client.write("GET /receive?wait=60s HTTP/1.1\r\nHost: x\r\n\r\n");
             await().pollDelay(Duration.ofMillis(400)).until(() -> fixture.waiting("default") == 1);
             client.write("GET /receive?wait=60s HTTP/1.1\r\nHost: x\r\n\r\nGET /stats HTTP/1.1\r\nHost: x\r\n\r\n");
-            for (String content : List.of("a", "b")) {
-                RawHttp.once(
-                        http.address(),
-                        "POST /send HTTP/1.1",
-                        List.of(),
-                        ("{\"content\":\"" + content + "\"}").getBytes(StandardCharsets.UTF_8));
-            }
+            send("a");
+            send("b");
 
             assertThat(client.read().text()).contains("\"a\"");
             assertThat(client.read().text()).contains("\"b\"");
@@ -448,14 +401,9 @@ class HttpLimitsTest {
     @ValueSource(strings = {"GET /recieve", "POST /queues/default/receive"})
     void shutdownDeliversMessageBeingRemoved(String take) throws Exception {
         start(l -> l);
-        RawHttp.once(
-                http.address(),
-                "POST /send HTTP/1.1",
-                List.of(),
-                "{\"content\":\"kept\"}".getBytes(StandardCharsets.UTF_8));
+        send("kept");
         replica.hold();
-        try (var taking = new RawHttp(http.address())) {
-            taking.write(take + " HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n");
+        try (var taking = begin(take)) {
             await().until(() -> replica.heldCommands() == 1);
             CompletableFuture<Void> closed = CompletableFuture.runAsync(http::close);
             await("no new connections").until(this::refusesConnections);
@@ -471,9 +419,7 @@ class HttpLimitsTest {
     void shutdownDeliversMessageBeingRemovedForLongPoll(String take) throws Exception {
         start(l -> l);
         node.configureQueue("default", settings -> settings).join(); // a receive from a missing queue gets 404
-        try (var waiting = new RawHttp(http.address())) {
-            waiting.write(take + " HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n");
-            await().until(() -> fixture.waiting("default") == 1);
+        try (var waiting = beginLongPoll(take, 1)) {
             replica.holdOnly(Command.Take.class);
             node.queue("default", PayloadCodec.raw()).send(message("kept"));
             await().until(() -> replica.heldCommands() == 1);
@@ -496,9 +442,7 @@ class HttpLimitsTest {
     void shutdownWithoutLeaderDoesNotReportEmptyQueue(String take) throws Exception {
         start(l -> l);
         node.configureQueue("default", settings -> settings).join(); // a receive from a missing queue gets 404
-        try (var waiting = new RawHttp(http.address())) {
-            waiting.write(take + " HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n");
-            await().until(() -> fixture.waiting("default") == 1);
+        try (var waiting = beginLongPoll(take, 1)) {
             replica.leaderless(true);
             http.close();
 
@@ -541,8 +485,7 @@ class HttpLimitsTest {
         start(l -> l);
         node.queue("default", PayloadCodec.raw()).send(message("in doubt"));
         replica.hold();
-        try (var client = new RawHttp(http.address())) {
-            client.write(take + " HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n");
+        try (var client = begin(take)) {
             await().until(() -> replica.heldCommands() == 1);
             http.close();
 
@@ -559,18 +502,15 @@ class HttpLimitsTest {
         start(l -> l);
         String address = http.address();
 
-        assertStatus(200, RawHttp.once(address, "GET http://" + address + "/stats?x=1 HTTP/1.1", List.of(), null));
-        assertThat(RawHttp.once(address, "CONNECT " + address + " HTTP/1.1", List.of(), null)
-                        .status())
-                .isBetween(400, 499);
-        assertStatus(200, RawHttp.once(address, "OPTIONS * HTTP/1.1", List.of(), null));
-        assertThat(RawHttp.once(address, "GET /stats;x=1 HTTP/1.1", List.of(), null)
-                        .status())
+        assertStatus(200, RawHttp.once(address, "GET http://" + address + "/stats?x=1", null));
+        assertThat(RawHttp.once(address, "CONNECT " + address, null).status()).isBetween(400, 499);
+        assertStatus(200, RawHttp.once(address, "OPTIONS *", null));
+        assertThat(RawHttp.once(address, "GET /stats;x=1", null).status())
                 .as("a path that a proxy and this server may understand differently")
                 .isEqualTo(400);
     }
 
     private RawHttp.RawResponse get(String path) throws IOException {
-        return RawHttp.once(http.address(), "GET " + path + " HTTP/1.1", List.of(), null);
+        return RawHttp.once(http.address(), "GET " + path, null);
     }
 }

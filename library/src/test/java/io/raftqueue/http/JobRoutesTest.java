@@ -12,7 +12,6 @@ import io.raftqueue.internal.model.command.CommandCodec;
 import io.raftqueue.internal.model.protocol.ClientRequest;
 import io.raftqueue.internal.node.SingleNodeFixture;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -38,11 +37,7 @@ class JobRoutesTest extends ServedNodeFixture {
     /** In the body, an apostrophe stands for a quotation mark. */
     private static RawHttp.RawResponse request(HttpAdapter to, String line, String body, String... headers)
             throws IOException {
-        return RawHttp.once(
-                to.address(),
-                line + " HTTP/1.1",
-                List.of(headers),
-                body.replace('\'', '"').getBytes(StandardCharsets.UTF_8));
+        return RawHttp.once(to.address(), line, body.replace('\'', '"'), headers);
     }
 
     private static String text(RawHttp.RawResponse response) {
@@ -209,9 +204,8 @@ class JobRoutesTest extends ServedNodeFixture {
 
     @Test
     void keyedSendsWorkDuringARollingUpgrade() throws IOException {
-        try (var old = new SingleNodeFixture();
-                HttpAdapter adapter =
-                        HttpAdapter.builder(old.node).address("localhost:0").start()) {
+        try (var old = new SingleNodeFixture()) {
+            HttpAdapter adapter = old.serve();
             old.replica.formatLevel(CommandCodec.LEVEL_6);
             for (int attempt = 0; attempt < 2; attempt++) {
                 RawHttp.RawResponse sent = request(adapter, "POST /queues/q/messages", "a", "Idempotency-Key: k");
@@ -256,8 +250,7 @@ class JobRoutesTest extends ServedNodeFixture {
         String token = "Authorization: Bearer " + AccessFile.addToken(file, "shop", List.of("send", name));
         String own = "{'queue':'" + name + "','payload':1}";
         String other = "{'queue':'" + name + "-2','payload':2}";
-        try (HttpAdapter guarded =
-                HttpAdapter.builder(node).address("localhost:0").access(file).start()) {
+        try (HttpAdapter guarded = Loopback.serve(node, file)) {
             assertStatus(403, request(guarded, "POST /messages", "{'sends':[" + own + "," + other + "]}", token));
             assertStatus(201, request(guarded, "POST /messages", "{'sends':[" + own + "]}", token));
         }
@@ -274,8 +267,7 @@ class JobRoutesTest extends ServedNodeFixture {
         String both = "Authorization: Bearer " + AccessFile.addToken(file, "both", List.of("admin", name + "*"));
         String setting = "'deadLetterQueue':'" + dead + "'";
         json("PUT /queues/" + dead, "");
-        try (HttpAdapter guarded =
-                HttpAdapter.builder(node).address("localhost:0").access(file).start()) {
+        try (HttpAdapter guarded = Loopback.serve(node, file)) {
             for (String body : List.of("{" + setting + "}", "{" + setting + ",'labels':{'a':'b'}}")) {
                 assertStatus(403, request(guarded, "PUT " + path, body, own));
             }

@@ -4,7 +4,6 @@ import static io.raftqueue.http.RawHttp.assertStatus;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -49,7 +48,7 @@ class JsonSanitizationTest extends ServedNodeFixture {
     }
 
     private static JsonNode messages(RawHttp.RawResponse response) throws IOException {
-        return new ObjectMapper().readTree(response.body()).path("messages");
+        return response.json().path("messages");
     }
 
     private List<String> receiveOnEveryRoute(String json, String form) throws IOException {
@@ -92,11 +91,7 @@ class JsonSanitizationTest extends ServedNodeFixture {
 
     @Test
     void embeddedFormDoesNotEmbedInvalidJson() throws IOException {
-        RawHttp.once(
-                http.address(),
-                "POST /queues/q/messages HTTP/1.1",
-                List.of("Content-Type: application/json"),
-                new byte[] {'{'});
+        request("POST /queues/q/messages", "{", "Content-Type: application/json");
 
         assertThat(request("POST /queues/q/receive?payload=embedded", List.of(), "")
                         .text())
@@ -134,9 +129,8 @@ class JsonSanitizationTest extends ServedNodeFixture {
         var sent = new ArrayList<>(UNPORTABLE);
         sent.addAll(PORTABLE);
         for (String json : sent) {
-            byte[] body = json.getBytes(StandardCharsets.UTF_8);
-            List<String> type = List.of("Content-Type: application/json");
-            assertStatus(201, RawHttp.once(http.address(), "POST /queues/default/messages HTTP/1.1", type, body));
+            assertStatus(
+                    201, request("POST /queues/default/messages", List.of("Content-Type: application/json"), json));
         }
         RawHttp.RawResponse browsed = request("GET /queues/default/messages?limit=100", List.of(), null);
         RawHttp.RawResponse leased = request("POST /queues/default/lease?max=100", List.of(), "");

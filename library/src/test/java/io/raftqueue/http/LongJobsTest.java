@@ -388,9 +388,7 @@ class LongJobsTest extends ServedNodeFixture {
     }
 
     private JsonNode lease() throws IOException {
-        return new ObjectMapper()
-                .readTree(onQueue("POST /lease?wait=10s", "").body())
-                .at("/messages/0");
+        return json("POST " + path + "/lease?wait=10s", "").at("/messages/0");
     }
 
     private RawHttp.RawResponse onQueue(String request, String body) throws IOException {

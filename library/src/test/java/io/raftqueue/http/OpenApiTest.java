@@ -3,7 +3,6 @@ package io.raftqueue.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.Delivery;
 import io.raftqueue.internal.http.json.SettingsJson;
 import io.raftqueue.internal.http.server.Routes;
@@ -11,10 +10,8 @@ import io.raftqueue.internal.model.settings.QueueSetting;
 import io.raftqueue.internal.node.SingleNodeFixture;
 import io.raftqueue.simulation.SampleSettings;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
@@ -42,11 +39,11 @@ class OpenApiTest {
     }
 
     private RawHttp.RawResponse request(String line) throws IOException {
-        return RawHttp.once(http.address(), line + " HTTP/1.1", List.of(), new byte[0]);
+        return RawHttp.once(http.address(), line, "");
     }
 
     private JsonNode json(String path) throws IOException {
-        return new ObjectMapper().readTree(request("GET " + path).body());
+        return request("GET " + path).json();
     }
 
     private static Set<String> names(JsonNode object) {
@@ -135,8 +132,8 @@ class OpenApiTest {
         assertThat(names(schemas.path("Message").path("properties")))
                 .containsAll(
                         names(json("/queues/orders/messages").path("messages").path(0)))
-                .containsAll(names(new ObjectMapper()
-                        .readTree(request("POST /queues/orders/lease").body())
+                .containsAll(names(request("POST /queues/orders/lease")
+                        .json()
                         .path("messages")
                         .path(0)));
         // Only a node with the voters option adds a field, which old generated clients would reject.
@@ -222,11 +219,7 @@ class OpenApiTest {
                     "{receipt}",
                     lone.queue().leaseAsync(Duration.ofSeconds(5)).join().receipt());
         }
-        RawHttp.RawResponse response = RawHttp.once(
-                http.address(),
-                method + real + " HTTP/1.1",
-                List.of("Content-Type: " + type),
-                body.getBytes(StandardCharsets.UTF_8));
+        RawHttp.RawResponse response = RawHttp.once(http.address(), method + real, body, "Content-Type: " + type);
         assertThat(response.status())
                 .as(operation + " " + body + " " + response.text())
                 .isBetween(200, 204);

@@ -1,7 +1,6 @@
 package io.raftqueue.http;
 
 import static io.raftqueue.http.RawHttp.assertStatus;
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.RaftNode;
@@ -95,10 +94,7 @@ class PreferModeRolesTest {
 
     private RawHttp.RawResponse request(String request, String token, String body) throws IOException {
         return RawHttp.once(
-                http.address(),
-                request + " HTTP/1.1",
-                List.of("Authorization: Bearer " + token, "Content-Type: application/json"),
-                body.getBytes(UTF_8));
+                http.address(), request, body, "Authorization: Bearer " + token, "Content-Type: application/json");
     }
 
     private long counted() throws IOException {

@@ -1,7 +1,6 @@
 package io.raftqueue.http;
 
 import static io.raftqueue.http.RawHttp.assertStatus;
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -61,7 +60,7 @@ class QueueRoutesTest extends ServedNodeFixture {
     }
 
     private void assertCanBeSentAgainAsShown() throws IOException {
-        JsonNode shown = firstMessage("any");
+        JsonNode shown = json("GET /queues/any/messages", "").at("/messages/0");
         var again = new ObjectMapper().createObjectNode();
         for (String field : List.of("contentType", "payload", "payloadBase64")) {
             if (shown.has(field)) {
@@ -69,33 +68,20 @@ class QueueRoutesTest extends ServedNodeFixture {
             }
         }
         assertStatus(201, request("POST /queues/again/messages:batch", List.of(), "{\"messages\":[" + again + "]}"));
+        JsonNode stored = json("GET /queues/again/messages", "").at("/messages/0");
         again.fieldNames()
-                .forEachRemaining(field ->
-                        assertThat(firstMessage("again").get(field)).as(field).isEqualTo(shown.get(field)));
-    }
-
-    private JsonNode firstMessage(String queue) {
-        try {
-            return new ObjectMapper()
-                    .readTree(request("GET /queues/" + queue + "/messages", List.of(), null)
-                            .text())
-                    .at("/messages/0");
-        } catch (IOException e) {
-            throw new java.io.UncheckedIOException(e);
-        }
+                .forEachRemaining(
+                        field -> assertThat(stored.get(field)).as(field).isEqualTo(shown.get(field)));
     }
 
     @Test
     void largeMessagesRoundTrip() throws IOException {
         String text = "h\u00e9 \"\\ \n\u0001 \ud83d\ude00".repeat(20_000);
         byte[] bytes = text.getBytes(StandardCharsets.UTF_16BE);
-        RawHttp.once(http.address(), "POST /queues/q/messages HTTP/1.1", List.of(), text.getBytes(UTF_8));
+        RawHttp.once(http.address(), "POST /queues/q/messages", text);
         RawHttp.once(http.address(), "POST /queues/q/messages HTTP/1.1", List.of("Content-Type: image/png"), bytes);
         for (String line : List.of("GET /queues/q/messages", "POST /queues/q/receive?max=2")) {
-            JsonNode messages = new ObjectMapper()
-                    .readTree(request(line, List.of(), line.startsWith("POST") ? "" : null)
-                            .body())
-                    .path("messages");
+            JsonNode messages = json(line, "").path("messages");
             assertThat(messages.path(0).path("payload").asText()).isEqualTo(text);
             assertThat(messages.path(1).path("payloadBase64").binaryValue()).isEqualTo(bytes);
         }
@@ -115,7 +101,7 @@ class QueueRoutesTest extends ServedNodeFixture {
     void nonJsonIsReturnedAsBase64() throws IOException {
         var body = new byte[] {(byte) 0xff, 0, 1};
         RawHttp.once(http.address(), "POST /queues/default/messages HTTP/1.1", List.of(), body);
-        RawHttp.once(http.address(), "POST /queues/default/messages HTTP/1.1", List.of(), "hi".getBytes(UTF_8));
+        RawHttp.once(http.address(), "POST /queues/default/messages", "hi");
 
         // The message is never dropped: /recieve also returns it with its content type.
         assertThat(request("GET /recieve", List.of(), null).text())

@@ -2,6 +2,8 @@ package io.raftqueue.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -25,6 +27,10 @@ public final class RawHttp implements AutoCloseable {
     public record RawResponse(int status, List<String> head, byte[] body) {
         public String text() {
             return new String(body, StandardCharsets.UTF_8);
+        }
+
+        public JsonNode json() throws IOException {
+            return new ObjectMapper().readTree(body);
         }
 
         public String header(String name) {
@@ -56,8 +62,13 @@ public final class RawHttp implements AutoCloseable {
 
     /** Sends one request, such as {@code GET /path}, on a new connection. The body may be null. */
     public static RawResponse once(String address, String request, String body) throws IOException {
-        return once(
-                address, request + " HTTP/1.1", List.of(), body == null ? null : body.getBytes(StandardCharsets.UTF_8));
+        return once(address, request, body, new String[0]);
+    }
+
+    /** The same with headers, such as {@code Accept: text/plain}. */
+    public static RawResponse once(String address, String request, String body, String... headers) throws IOException {
+        byte[] bytes = body == null ? null : body.getBytes(StandardCharsets.UTF_8);
+        return once(address, request + " HTTP/1.1", List.of(headers), bytes);
     }
 
     /** Sends one request on a new connection, adding {@code Host} unless it is given. */
@@ -81,6 +92,13 @@ public final class RawHttp implements AutoCloseable {
             }
             return http.read(requestLine.startsWith("HEAD"));
         }
+    }
+
+    /** Sends a request without a body on a new connection, and leaves the response to the caller. */
+    static RawHttp begin(String address, String request) throws IOException {
+        var http = new RawHttp(address);
+        http.write(request + " HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n");
+        return http;
     }
 
     /** Asserts the status of a response, and shows its body if it differs. */

@@ -33,9 +33,7 @@ class ReleaseRetryTest {
     private final Resources resources = new Resources();
 
     private final RaftNode node = resources.add(RaftNode.temporary());
-    private final HttpAdapter http = resources.add(HttpAdapter.builder(failing(RaftNode.class, node))
-            .address("localhost:0")
-            .start());
+    private final HttpAdapter http = resources.add(Loopback.serve(failing(RaftNode.class, node)));
 
     private <V> V failing(Class<V> type, V real) {
         return Proxies.of(type, (proxy, method, arguments) -> {

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.Message;
 import io.raftqueue.QueueProvider;
 import io.raftqueue.RaftNode;
@@ -82,6 +81,6 @@ public abstract class ServedNodeFixture {
     protected static JsonNode json(String line, String body, String... headers) throws IOException {
         RawHttp.RawResponse response = request(line, body, headers);
         assertThat(response.status()).as(response.text()).isBetween(200, 204);
-        return new ObjectMapper().readTree(response.body());
+        return response.json();
     }
 }

@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.Metric;
 import io.raftqueue.NotAllowedException;
 import io.raftqueue.QueueFullException;
@@ -60,7 +59,7 @@ class TopicsTest extends ServedNodeFixture {
     private static JsonNode get(String path) throws IOException {
         RawHttp.RawResponse response = request("GET " + path, "");
         assertStatus(200, response);
-        return new ObjectMapper().readTree(response.body());
+        return response.json();
     }
 
     /** Both subscribers are then full: billing blocks, and emails drops. */
@@ -228,6 +227,24 @@ class TopicsTest extends ServedNodeFixture {
         assertThat(node.queues()).isEmpty();
     }
 
+    /** The routes that change subscriptions refuse what they would otherwise ignore. */
+    @Test
+    void aConditionOrAnUnexpectedBodyChangesNothing() throws IOException {
+        orders.addSubscription(Subscription.of(billing));
+        String one = path + "/subscriptions/" + billing;
+        String change = "{'dropWhenFull':true}";
+        String conversion = "{'subscriptions':[{'queue':'" + emails + "'}]}";
+
+        assertStatus(412, request("PUT " + one, change, "If-None-Match: *"));
+        assertStatus(412, request("POST " + path + "/subscriptions:convert", conversion, "If-None-Match: *"));
+        assertStatus(412, request("DELETE " + one, "", "If-Match: \"1\""));
+        assertStatus(400, request("DELETE " + one, change));
+
+        assertThat(orders.subscriptions())
+                .map(SubscriptionStatus::subscription)
+                .containsExactly(Subscription.of(billing));
+    }
+
     @Test
     void theRolesAreEnoughAndNeededAndChangesAreAudited(@TempDir Path directory) throws IOException {
         Path file = Files.createFile(directory.resolve("access.txt"));
@@ -238,18 +255,9 @@ class TopicsTest extends ServedNodeFixture {
                 token(file, "no-topic", "send,receive " + billing),
                 token(file, "no-send", "receive"),
                 token(file, "no-receive", "receive " + name + "; send " + billing));
-        try (HttpAdapter secured = HttpAdapter.builder(node)
-                        .address("localhost:0")
-                        .access(file)
-                        .start();
-                RaftQueueClient subscriber = RaftQueueClient.builder()
-                        .to(secured.address())
-                        .token(service)
-                        .open();
-                RaftQueueClient sender = RaftQueueClient.builder()
-                        .to(secured.address())
-                        .token(publisher)
-                        .open();
+        try (HttpAdapter secured = Loopback.serve(node, file);
+                RaftQueueClient subscriber = Loopback.connect(secured, service);
+                RaftQueueClient sender = Loopback.connect(secured, publisher);
                 var audit = new LoggedLines("io.raftqueue.audit")) {
             String one = path + "/subscriptions/" + billing;
             RaftQueue<String> topic = local(subscriber, name);
@@ -290,14 +298,8 @@ class TopicsTest extends ServedNodeFixture {
         String token = token(file, "owner", "admin " + name + "; send " + emails);
         orders.addSubscription(Subscription.of(billing));
         local(emails).send("creates it");
-        try (HttpAdapter secured = HttpAdapter.builder(node)
-                        .address("localhost:0")
-                        .access(file)
-                        .start();
-                RaftQueueClient owner = RaftQueueClient.builder()
-                        .to(secured.address())
-                        .token(token)
-                        .open();
+        try (HttpAdapter secured = Loopback.serve(node, file);
+                RaftQueueClient owner = Loopback.connect(secured, token);
                 var log = new LoggedLines("io.raftqueue.internal.node")) {
             local(owner, name).changeSettings(Map.of("deadLetterQueue", emails));
 
@@ -320,8 +322,7 @@ class TopicsTest extends ServedNodeFixture {
     }
 
     private static int status(HttpAdapter server, String token, String line) throws IOException {
-        return RawHttp.once(
-                        server.address(), line + " HTTP/1.1", List.of("Authorization: Bearer " + token), new byte[0])
+        return RawHttp.once(server.address(), line, "", "Authorization: Bearer " + token)
                 .status();
     }
 

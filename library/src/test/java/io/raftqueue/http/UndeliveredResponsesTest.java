@@ -49,9 +49,7 @@ class UndeliveredResponsesTest {
     }
 
     private RawHttp receive(String parameters) throws IOException {
-        var client = new RawHttp(http.address());
-        client.write("POST /queues/q/receive?" + parameters + " HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n");
-        return client;
+        return RawHttp.begin(http.address(), "POST /queues/q/receive?" + parameters);
     }
 
     private List<String> send(int messages) {

@@ -11,7 +11,6 @@ import io.raftqueue.internal.model.spi.InternalNode;
 import io.raftqueue.simulation.Proxies;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -49,17 +48,11 @@ class WrappedNodeTest extends ServedNodeFixture {
     }
 
     private void serve(Wrapper kind) {
-        wrapped = HttpAdapter.builder(wrap(RaftNode.class, node, kind))
-                .address("localhost:0")
-                .start();
+        wrapped = Loopback.serve(wrap(RaftNode.class, node, kind));
     }
 
     private RawHttp.RawResponse throughWrapper(String line, String body, String... headers) throws Exception {
-        return RawHttp.once(
-                wrapped.address(),
-                line + " HTTP/1.1",
-                List.of(headers),
-                body.replace('\'', '"').getBytes(StandardCharsets.UTF_8));
+        return RawHttp.once(wrapped.address(), line, body.replace('\'', '"'), headers);
     }
 
     private RawHttp.RawResponse ackAsTaken() throws Exception {

@@ -9,6 +9,7 @@ import io.raftqueue.RaftNodeBuilder;
 import io.raftqueue.Role;
 import io.raftqueue.Tls;
 import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.http.Loopback;
 import io.raftqueue.internal.base.text.HostPort;
 import io.raftqueue.internal.model.spi.InternalNode;
 import io.raftqueue.internal.model.spi.VoterStatus;
@@ -43,25 +44,16 @@ class JoinThroughTest {
         return node.status().members().stream().filter(MemberStatus::voter).count();
     }
 
+    private static Settings settings(HostPort address, HostPort peer, SecuritySettings security) {
+        var transport = new TransportSettings(null, null, null);
+        return new Settings(
+                "node02", false, "node02", address, null, address, peer, List.of(), List.of(), 0, null, transport,
+                security);
+    }
+
     private static void run(RaftNode node, HostPort address, HostPort peer, boolean startedAsVoter) {
-        var settings = new Settings(
-                "node02",
-                false,
-                "node02",
-                address,
-                null,
-                address,
-                peer,
-                List.of(),
-                List.of(),
-                0,
-                null,
-                new TransportSettings(null, null, null),
-                SecuritySettings.NONE);
-        new JoinTask(settings, peer, node, startedAsVoter, rejection -> {
-                    throw new AssertionError(rejection);
-                })
-                .run();
+        Settings settings = settings(address, peer, SecuritySettings.NONE);
+        new JoinTask(settings, peer, node, startedAsVoter, Assertions::fail).run();
     }
 
     @Test
@@ -70,20 +62,11 @@ class JoinThroughTest {
         String raft = "localhost:" + FreePorts.one();
         var address = new HostPort("localhost", FreePorts.one());
         var peer = new HostPort("localhost", FreePorts.one());
-        try (RaftNode first = RaftNode.builder()
-                        .id("node01")
-                        .directory(directory.resolve("node01"))
-                        .raftAddress(raft)
-                        .bootstrap()
-                        .start();
+        try (RaftNode first = builder("node01", raft).bootstrap().start();
                 HttpAdapter http =
                         HttpAdapter.builder(first).address(peer.toString()).start();
-                RaftNode second = RaftNode.builder()
-                        .id("node02")
-                        .directory(directory.resolve("node02"))
-                        .raftAddress(address.toString())
-                        .awaitJoin()
-                        .start()) {
+                RaftNode second =
+                        builder("node02", address.toString()).awaitJoin().start()) {
             assertThat(http.address()).isEqualTo(peer.toString());
             first.awaitReady(TIMEOUT);
             run(second, address, peer, false);
@@ -116,11 +99,7 @@ class JoinThroughTest {
         List<RaftNode> nodes = new ArrayList<>();
         try {
             for (int i = 0; i < raft.size(); i++) {
-                var builder = RaftNode.builder()
-                        .id("node" + i)
-                        .directory(directory.resolve("node" + i))
-                        .raftAddress(raft.get(i).toString())
-                        .voters(3);
+                var builder = builder("node" + i, raft.get(i).toString()).voters(3);
                 nodes.add((i == 0 ? builder.bootstrap() : builder.awaitJoin()).start());
             }
             try (HttpAdapter http =
@@ -164,7 +143,7 @@ class JoinThroughTest {
         }
         try (RaftNode a = builder("a", raft.get(2)).voters(3).awaitJoin().start();
                 RaftNode b = builder("b", raft.get(3)).voters(3).awaitJoin().start();
-                HttpAdapter http = HttpAdapter.builder(a).address("localhost:0").start()) {
+                HttpAdapter http = Loopback.serve(a)) {
             afterRestart(b, raft.get(3), http, "-voters=3").run();
             b.awaitReady(TIMEOUT);
         }
@@ -176,7 +155,7 @@ class JoinThroughTest {
         String raft = "localhost:" + FreePorts.one();
         try (RaftNode a = RaftNode.temporary();
                 RaftNode b = builder("b", raft).bootstrap().start();
-                HttpAdapter http = HttpAdapter.builder(a).address("localhost:0").start()) {
+                HttpAdapter http = Loopback.serve(a)) {
             b.awaitReady(TIMEOUT);
             var watch = new Thread(afterRestart(b, raft, http)::watch);
             watch.start();
@@ -203,32 +182,14 @@ class JoinThroughTest {
         var peer = new HostPort("localhost", FreePorts.one());
         Path certificate = shop.member("node02").writeTo(directory.resolve("node02.pem"));
         Tls both = Tls.pem(certificate).prefer();
-        var settings = new Settings(
-                "node02",
-                false,
-                "node02",
-                address,
-                null,
-                address,
-                peer,
-                List.of(),
-                List.of(),
-                0,
-                null,
-                new TransportSettings(null, null, null),
-                new SecuritySettings(both, null, 0, new ClientCredentials(certificate, null)));
+        Settings settings =
+                settings(address, peer, new SecuritySettings(both, null, 0, new ClientCredentials(certificate, null)));
         var rejections = new LinkedBlockingQueue<String>();
-        try (RaftNode first = RaftNode.builder()
-                        .id("node01")
-                        .directory(directory.resolve("node01"))
-                        .raftAddress("localhost:" + FreePorts.one())
+        try (RaftNode first = builder("node01", "localhost:" + FreePorts.one())
                         .bootstrap()
                         .tls(Tls.pem(shop.member("node01").writeTo(directory.resolve("node01.pem"))))
                         .start();
-                RaftNode second = RaftNode.builder()
-                        .id("node02")
-                        .directory(directory.resolve("node02"))
-                        .raftAddress(address.toString())
+                RaftNode second = builder("node02", address.toString())
                         .tls(both)
                         .awaitJoin()
                         .start()) {

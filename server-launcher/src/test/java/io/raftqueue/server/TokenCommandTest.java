@@ -5,10 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftqueue.internal.base.access.AccessFile;
 import io.raftqueue.internal.base.access.Client;
 import io.raftqueue.internal.base.access.ClientRole;
+import io.raftqueue.server.client.CommandRun;
 import io.raftqueue.server.client.terminal.CommandFailure;
-import java.io.PrintWriter;
 import java.io.StringReader;
-import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -31,50 +30,46 @@ class TokenCommandTest {
     @TempDir
     Path directory;
 
-    private final StringWriter out = new StringWriter();
-    private final StringWriter err = new StringWriter();
-
     private Path file() {
         return directory.resolve("access.txt");
     }
 
-    private int token(String... arguments) {
+    private CommandRun token(String... arguments) {
         String[] line = Stream.concat(Stream.of("token", "-access=" + file()), Arrays.stream(arguments))
                 .toArray(String[]::new);
-        return CommandLines.of(line, Map.of())
-                .setOut(new PrintWriter(out, true))
-                .setErr(new PrintWriter(err, true))
-                .execute(line);
+        return CommandRun.queue(Map.of(), line);
     }
 
     @Test
     @DisabledOnOs(OS.WINDOWS)
     void stdoutIsTheTokenAndTheFileHasItsHash() throws Exception {
-        assertThat(token("shop", "send,receive", "orders*", "rate=100/s")).isZero();
+        CommandRun run = token("shop", "send,receive", "orders*", "rate=100/s");
 
-        String token = out.toString().strip();
+        assertThat(run.code()).isZero();
+        String token = run.out().strip();
         Client shop = Objects.requireNonNull(AccessFile.read(file()).client(token));
         assertThat(shop.name()).isEqualTo("shop");
         assertThat(shop.may(ClientRole.SEND, "orders-eu")).isTrue();
         assertThat(shop.may(ClientRole.SEND, "mails")).isFalse();
         assertThat(shop.mayEverywhere(ClientRole.ADMIN)).isFalse();
         assertThat(Files.readString(file())).doesNotContain(token);
-        assertThat(err.toString()).doesNotContain(token);
+        assertThat(run.err()).doesNotContain(token);
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file())))
                 .isEqualTo("rw-------");
     }
 
     @Test
     void sqsPrintsBothCredentialsAndTheFileHasNeither() throws Exception {
-        assertThat(token("shop", "send", "orders", "--sqs")).isZero();
+        CommandRun run = token("shop", "send", "orders", "--sqs");
 
+        assertThat(run.code()).isZero();
         var printed = new Properties();
-        printed.load(new StringReader(out.toString()));
+        printed.load(new StringReader(run.out()));
         assertThat(printed).containsOnlyKeys("AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY");
         String key = printed.getProperty("AWS_ACCESS_KEY_ID");
         String secret = printed.getProperty("AWS_SECRET_ACCESS_KEY");
         assertThat(AccessFile.read(file()).tokenOf(key)).isEqualTo(secret);
-        assertThat(Files.readString(file()) + err).doesNotContain(key, secret);
+        assertThat(Files.readString(file()) + run.err()).doesNotContain(key, secret);
     }
 
     @Test
@@ -101,9 +96,10 @@ class TokenCommandTest {
                 "shop send a/b | queue \"a/b\" is malformed",
             })
     void rejectsInvalidArguments(String line, String expectedError) {
-        assertThat(token(line.split(" "))).isEqualTo(CommandFailure.USAGE);
+        CommandRun run = token(line.split(" "));
 
-        assertThat(err.toString()).contains(expectedError);
+        assertThat(run.code()).isEqualTo(CommandFailure.USAGE);
+        assertThat(run.err()).contains(expectedError);
         assertThat(file()).doesNotExist();
     }
 }

@@ -3,6 +3,8 @@ package io.raftqueue.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.raftqueue.RaftNode;
+import io.raftqueue.RaftNodeBuilder;
 import io.raftqueue.Transport;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -62,5 +64,20 @@ class TransportSettingsTest {
         assertThatThrownBy(() -> parse(Map.of(), "-jgroups-stack=" + file)).hasMessageContaining("add -insecure");
         assertThat(parse(Map.of(), "-jgroups-stack=" + file, "-insecure").stack())
                 .isEqualTo(file.toString());
+    }
+
+    @Test
+    void groupIsCheckedAndReachesTheBuilder(@TempDir Path directory) throws IOException {
+        String stack = "-jgroups-stack=" + Files.writeString(directory.resolve("stack.xml"), "<config><TCP/></config>");
+        assertThat(parse(Map.of(), stack).group()).isNull();
+        assertThat(parse(Map.of("RAFTQUEUE_JGROUPS_GROUP", "shop"), stack).group())
+                .isEqualTo("shop");
+        assertThatThrownBy(() -> parse(Map.of(), stack, "-jgroups-group=a/b"))
+                .hasMessageContaining("-jgroups-group \"a/b\" is not usable");
+        assertThatThrownBy(() -> parse(Map.of(), "-jgroups-group=shop")).hasMessageContaining("add -jgroups-stack");
+
+        RaftNodeBuilder builder = RaftNode.builder();
+        parse(Map.of(), stack, "-jgroups-group=shop").applyTo(builder);
+        assertThatThrownBy(() -> builder.jgroupsGroup("other")).hasMessageContaining("already set to shop");
     }
 }

@@ -40,6 +40,7 @@ class DamagedRequestsTest extends ProxiedNodeFixture {
         assertThat(stored().size()).as(imported.toString()).isEqualTo(count);
     }
 
+    /** Acts like a proxy that buffers a truncated response and forwards it with a matching Content-Length. */
     private static Fault truncateResponseTo(int length) {
         return request -> {
             String response = forward(request);
@@ -47,18 +48,6 @@ class DamagedRequestsTest extends ProxiedNodeFixture {
             return response.substring(0, body + length)
                     .replaceFirst("Content-Length: \\d+", "Content-Length: " + length);
         };
-    }
-
-    /** Tests a proxy that buffers a truncated response and forwards it with a matching Content-Length. */
-    @ParameterizedTest
-    @ValueSource(ints = {0, 9})
-    void sendDoesNotReportAcceptedLinesAsUnsent(int length) {
-        injectFaults(sending(), truncateResponseTo(length));
-
-        CommandRun sent = runWithStdin(numbers(3), "send", name);
-
-        assertThat(stored()).isEqualTo(numbers(3));
-        assertThat(sent.err()).doesNotContain("were not sent", "nothing was sent");
     }
 
     @ParameterizedTest

@@ -1,5 +1,6 @@
 package io.raftqueue.server.client;
 
+import static io.raftqueue.http.RawHttp.assertStatus;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -9,19 +10,16 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
-import io.raftqueue.RaftQueueClient;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.http.Loopback;
+import io.raftqueue.http.RawHttp;
 import io.raftqueue.internal.model.settings.QueueSetting;
 import io.raftqueue.jmx.QueueMXBean;
 import io.raftqueue.simulation.Proxies;
 import io.raftqueue.simulation.SampleSettings;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.lang.management.ManagementFactory;
-import java.net.HttpURLConnection;
-import java.net.URI;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -59,30 +57,6 @@ class EverySettingTest extends ProxiedNodeFixture {
         return texts;
     }
 
-    private static HttpAdapter serve(RaftNode served) {
-        return HttpAdapter.builder(served).address("127.0.0.1:0").start();
-    }
-
-    private static JsonNode get(HttpAdapter http, String path) throws IOException {
-        try (InputStream body =
-                URI.create("http://" + http.address() + path).toURL().openStream()) {
-            return JSON.readTree(body);
-        }
-    }
-
-    private void put(HttpAdapter http, JsonNode settings) throws IOException {
-        var connection = (HttpURLConnection) URI.create("http://" + http.address() + "/queues/" + name)
-                .toURL()
-                .openConnection();
-        connection.setRequestMethod("PUT");
-        connection.setRequestProperty("Content-Type", "application/json");
-        connection.setDoOutput(true);
-        try (OutputStream body = connection.getOutputStream()) {
-            body.write(JSON.writeValueAsBytes(settings));
-        }
-        assertThat(connection.getResponseCode()).isEqualTo(201);
-    }
-
     @Test
     void java() {
         QueueSetting.ALL.forEach(each -> assertThat(queue.settings()).containsEntry(each.name(), each.defaultText()));
@@ -104,42 +78,43 @@ class EverySettingTest extends ProxiedNodeFixture {
 
     @Test
     void client() {
-        try (HttpAdapter http = serve(node);
-                RaftQueueClient client =
-                        RaftQueueClient.builder().to("http://" + http.address()).open()) {
-            RaftQueue<String> remote = client.queue(name, PayloadCodec.string());
-            remote.changeSettings(samples);
-            assertShownAndStored(remote.settings());
-        }
+        RaftQueue<String> remote = client.queue(name, PayloadCodec.string());
+
+        remote.changeSettings(samples);
+
+        assertShownAndStored(remote.settings());
     }
 
     /** Writes each value with the type that the OpenAPI document gives it. */
     @Test
     void httpAndOpenApi() throws IOException {
-        try (HttpAdapter http = serve(node)) {
-            JsonNode schemas = get(http, "/openapi.json").at("/components/schemas/Settings/properties");
-            ObjectNode body = JSON.createObjectNode();
-            for (QueueSetting setting : QueueSetting.ALL) {
-                JsonNode schema = schemas.path(setting.name());
-                assertThat(schema.path("description").asText()).isEqualTo(setting.help());
-                String value = SampleSettings.of(setting);
-                switch (schema.path("type").asText()) {
-                    case "integer" -> body.put(setting.name(), Long.parseLong(value));
-                    case "boolean" -> body.put(setting.name(), Boolean.parseBoolean(value));
-                    default -> body.put(setting.name(), value);
-                }
+        JsonNode schemas = json("GET /openapi.json", "").at("/components/schemas/Settings/properties");
+        ObjectNode body = JSON.createObjectNode();
+        for (QueueSetting setting : QueueSetting.ALL) {
+            JsonNode schema = schemas.path(setting.name());
+            assertThat(schema.path("description").asText()).isEqualTo(setting.help());
+            String value = SampleSettings.of(setting);
+            switch (schema.path("type").asText()) {
+                case "integer" -> body.put(setting.name(), Long.parseLong(value));
+                case "boolean" -> body.put(setting.name(), Boolean.parseBoolean(value));
+                default -> body.put(setting.name(), value);
             }
-            put(http, body);
-            assertShownAndStored(texts(get(http, "/queues/" + name).path("settings")));
         }
+        assertStatus(201, request("PUT " + path, body.toString(), "Content-Type: application/json"));
+
+        assertShownAndStored(texts(json("GET " + path, "").path("settings")));
     }
 
     @Test
     void httpOnAWrapperOfTheNode() throws IOException {
         RaftNode wrapper = Proxies.of(RaftNode.class, (proxy, method, arguments) -> method.invoke(node, arguments));
-        try (HttpAdapter http = serve(wrapper)) {
-            put(http, JSON.createObjectNode().put("lease", "5m").put("rateLimit", "3/s"));
-            assertThat(texts(get(http, "/queues/" + name).path("settings")))
+        try (HttpAdapter wrapped = Loopback.serve(wrapper)) {
+            assertStatus(
+                    201, RawHttp.once(wrapped.address(), "PUT " + path, "{\"lease\":\"5m\",\"rateLimit\":\"3/s\"}"));
+
+            assertThat(texts(RawHttp.once(wrapped.address(), "GET " + path, null)
+                            .json()
+                            .path("settings")))
                     .containsEntry("lease", "5m")
                     .containsEntry("rateLimit", "3/s");
         }

@@ -5,15 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import io.raftqueue.NodeDirectory;
 import io.raftqueue.RaftNode;
 import io.raftqueue.SendOptions;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.http.MessageLines;
-import java.io.ByteArrayOutputStream;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Map;
@@ -97,19 +92,11 @@ class ExactBodiesTest extends ProxiedNodeFixture {
         try (RaftNode old = RaftNode.builder().directory(directory).standalone().start()) {
             sendWebhook(old);
         }
-        var export = new ByteArrayOutputStream();
-        var lines = new MessageLines(export);
-        NodeDirectory.at(directory).messages(any -> true, message -> {
-            try {
-                lines.write(message);
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
-        });
+        String export = ImportCommandTest.exported(directory);
 
-        runWithStdin(export.toString(UTF_8).lines().toList(), "import");
+        runWithStdin(export.lines().toList(), "import");
 
-        assertThat(export.toString(UTF_8)).contains("\"payload\":{\"a\":1.50,\"b\":[1,2]}");
+        assertThat(export).contains("\"payload\":{\"a\":1.50,\"b\":[1,2]}");
         assertHasWebhook(name);
     }
 }

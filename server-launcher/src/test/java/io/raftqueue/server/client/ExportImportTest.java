@@ -2,7 +2,6 @@ package io.raftqueue.server.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.Message;
 import io.raftqueue.NodeDirectory;
 import io.raftqueue.QueueSettings;
@@ -10,13 +9,11 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.SendOptions;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.http.Loopback;
+import io.raftqueue.http.RawHttp;
 import io.raftqueue.server.Main;
 import io.raftqueue.simulation.ChildJvm;
 import java.io.IOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -102,8 +99,7 @@ class ExportImportTest extends ProxiedNodeFixture {
         }
         Path second = directory.resolve("second");
         try (RaftNode target = RaftNode.builder().directory(second).standalone().start();
-                HttpAdapter adapter =
-                        HttpAdapter.builder(target).address("localhost:0").start()) {
+                HttpAdapter adapter = Loopback.serve(target)) {
             assertThat(runWithStdin(export(first), "import", "--settings", "--server=" + adapter.address())
                             .err())
                     .isEmpty();
@@ -140,20 +136,11 @@ class ExportImportTest extends ProxiedNodeFixture {
         assertThat(sqsMessageId(node)).isEqualTo(original);
     }
 
-    private String sqsMessageId(RaftNode server) throws IOException, InterruptedException {
-        try (HttpAdapter adapter =
-                HttpAdapter.builder(server).address("localhost:0").start()) {
-            HttpRequest receive = HttpRequest.newBuilder(URI.create("http://" + adapter.address()))
-                    .header("X-Amz-Target", "AmazonSQS.ReceiveMessage")
-                    .POST(HttpRequest.BodyPublishers.ofString("{\"QueueUrl\":\"" + name + "\",\"WaitTimeSeconds\":20}"))
-                    .build();
-            String body = HttpClient.newHttpClient()
-                    .send(receive, HttpResponse.BodyHandlers.ofString())
-                    .body();
-            return new ObjectMapper()
-                    .readTree(body)
-                    .requiredAt("/Messages/0/MessageId")
-                    .asText();
+    private String sqsMessageId(RaftNode server) throws IOException {
+        try (HttpAdapter adapter = Loopback.serve(server)) {
+            String body = "{\"QueueUrl\":\"" + name + "\",\"WaitTimeSeconds\":20}";
+            var received = RawHttp.once(adapter.address(), "POST /", body, "X-Amz-Target: AmazonSQS.ReceiveMessage");
+            return received.json().requiredAt("/Messages/0/MessageId").asText();
         }
     }
 

@@ -273,7 +273,10 @@ class FlakyProxyTest extends ProxiedNodeFixture {
             return lost;
         });
 
-        assertThat(run("move", name, name + "-to").lines()).containsExactly("{\"moved\":3}");
+        CommandRun moved = run("move", name, name + "-to");
+
+        assertThat(moved.lines()).containsExactly("{\"moved\":3}");
+        assertThat(moved.err()).isEmpty();
         assertThat(stored(name + "-to")).containsExactly("a", "b", "c");
     }
 
@@ -297,15 +300,6 @@ class FlakyProxyTest extends ProxiedNodeFixture {
 
         assertThat(run("purge", name, "--yes").lines()).containsExactly("{\"purged\":1}");
         assertThat(stored(name)).containsExactly("kept");
-    }
-
-    @Test
-    void moveContinuesAfterFailedLeaseRequest() {
-        queue.sendAll(List.of("a", "b"));
-        injectFaults(LEASING, rejectWith(502));
-
-        assertThat(run("move", name, name + "-to").err()).isEmpty();
-        assertThat(stored(name + "-to")).containsExactly("a", "b");
     }
 
     @Test

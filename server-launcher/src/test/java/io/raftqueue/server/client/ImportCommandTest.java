@@ -40,7 +40,8 @@ class ImportCommandTest extends ServedNodeFixture {
         return node.queue(queue, JsonNode.class).browse(Integer.MAX_VALUE).size();
     }
 
-    private String exported() {
+    /** Returns the lines of an export, without starting a process for it. */
+    static String exported(Path directory) {
         var out = new ByteArrayOutputStream();
         var lines = new MessageLines(out);
         assertThat(NodeDirectory.at(directory).messages(name -> true, message -> {
@@ -68,10 +69,10 @@ class ImportCommandTest extends ServedNodeFixture {
             }
             orders.send("last");
         }
-        CommandRun first = imported(exported());
+        CommandRun first = imported(exported(directory));
         assertThat(first.err()).isEmpty();
         assertThat(first.out()).contains("\"stored\":1505,\"known\":0,\"dead\":1,\"refused\":0");
-        assertThat(imported(exported()).out()).contains("\"refused\":0");
+        assertThat(imported(exported(directory)).out()).contains("\"refused\":0");
 
         RaftQueue<String> orders = node.queue("orders", String.class);
         assertThat(orders.browse(5_000)).hasSize(1_503).last().isNotNull();

@@ -75,12 +75,6 @@ class JobCommandsTest extends ProxiedNodeFixture {
         assertThat(run("find", name, "a b&c").code()).isEqualTo(3);
     }
 
-    private void usePlainRoutes(boolean plain) {
-        if (plain) {
-            onEveryRequest(request -> request.startsWith("POST /client") ? proxyResponse(404, "") : forward(request));
-        }
-    }
-
     @Test
     void impossibleOptionsAreUsageErrors() {
         for (String options : List.of(

@@ -1,11 +1,11 @@
 package io.raftqueue.server.client;
 
+import static io.raftqueue.http.RawHttp.assertStatus;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.Message;
 import io.raftqueue.MessageState;
 import io.raftqueue.MessageStatus;
@@ -122,14 +122,10 @@ class MessageFidelityTest extends ProxiedNodeFixture {
                 .isEqualTo(moved.path("MessageId").asText());
     }
 
-    private static JsonNode sqs(String action, String json) throws IOException {
-        RawHttp.RawResponse response = RawHttp.once(
-                http.address(),
-                "POST / HTTP/1.1",
-                List.of("X-Amz-Target: AmazonSQS." + action),
-                json.replace('\'', '"').getBytes(StandardCharsets.UTF_8));
-        assertThat(response.status()).isEqualTo(200);
-        return new ObjectMapper().readTree(response.body());
+    private static JsonNode sqs(String action, String body) throws IOException {
+        RawHttp.RawResponse response = request("POST /", body, "X-Amz-Target: AmazonSQS." + action);
+        assertStatus(200, response);
+        return response.json();
     }
 
     @Test

@@ -24,9 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class OutcomeCommandsTest extends ProxiedNodeFixture {
     private void keepOutcomes(boolean plainRoutes) {
         queue.changeSettings(Map.of("keepOutcomes", "1h"));
-        if (plainRoutes) {
-            onEveryRequest(request -> request.startsWith("POST /client") ? proxyResponse(404, "") : forward(request));
-        }
+        usePlainRoutes(plainRoutes);
     }
 
     private CommandRun exiting(int code, String... arguments) {

@@ -82,6 +82,13 @@ public abstract class ProxiedNodeFixture extends ServedNodeFixture {
         usual = fault;
     }
 
+    /** Makes the proxy hide the Java client's protocol, so that the commands fall back to the plain routes. */
+    void usePlainRoutes(boolean plain) {
+        if (plain) {
+            onEveryRequest(request -> request.startsWith("POST /client") ? proxyResponse(404, "") : forward(request));
+        }
+    }
+
     /** Applies these faults to the next matching requests, one each. All other requests are forwarded. */
     void injectFaults(Predicate<String> request, Fault... faults) {
         for (Fault fault : faults) {

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.RaftNode;
 import io.raftqueue.Tls;
 import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.http.Loopback;
 import io.raftqueue.internal.base.access.AccessFile;
 import io.raftqueue.internal.base.text.HostPort;
 import io.raftqueue.server.secrets.CertificateDirectory;
@@ -40,10 +41,7 @@ class SecureCommandsTest {
         Path access = directory.resolve("access.txt");
         var unused = AccessFile.addToken(access, "ops", List.of("admin"));
         try (RaftNode node = RaftNode.temporary();
-                HttpAdapter http = HttpAdapter.builder(node)
-                        .address("127.0.0.1:0")
-                        .access(access)
-                        .start()) {
+                HttpAdapter http = Loopback.serve(node, access)) {
             var environment =
                     Map.of("HOME", "/nonexistent", "RAFTQUEUE_SERVER", http.address(), "RAFTQUEUE_TOKEN", "rq_wrong");
             Map.of("receive a", "receive", "work a -- cat", "receive", "move a b", "receive,send", "purge a", "admin")
@@ -63,10 +61,7 @@ class SecureCommandsTest {
                 .orElseThrow();
         Files.writeString(access, line + "\n" + line.replace("admin", "browse").replace("orders", "parked") + "\n");
         try (RaftNode node = RaftNode.temporary();
-                HttpAdapter http = HttpAdapter.builder(node)
-                        .address("127.0.0.1:0")
-                        .access(access)
-                        .start()) {
+                HttpAdapter http = Loopback.serve(node, access)) {
             var environment =
                     Map.of("HOME", "/nonexistent", "RAFTQUEUE_SERVER", http.address(), "RAFTQUEUE_TOKEN", token);
             var orders = node.queue("orders", String.class);
@@ -104,10 +99,7 @@ class SecureCommandsTest {
         String old = AccessFile.addToken(access, "old", List.of("receive", "orders"));
         Files.writeString(token, old);
         try (RaftNode node = RaftNode.temporary();
-                HttpAdapter http = HttpAdapter.builder(node)
-                        .address("127.0.0.1:0")
-                        .access(access)
-                        .start()) {
+                HttpAdapter http = Loopback.serve(node, access)) {
             Map<String, String> environment = Map.of("HOME", "/nonexistent", "RAFTQUEUE_SERVER", http.address());
             node.queue("orders", String.class).sendAll(List.of("a", "b"));
             var work = CompletableFuture.supplyAsync(() -> CommandRun.queue(
@@ -198,10 +190,7 @@ class SecureCommandsTest {
         Path access = directory.resolve("access.txt");
         String token = AccessFile.addToken(access, "viewer", List.of("browse", "orders"));
         try (RaftNode node = RaftNode.temporary();
-                HttpAdapter http = HttpAdapter.builder(node)
-                        .address("127.0.0.1:0")
-                        .access(access)
-                        .start()) {
+                HttpAdapter http = Loopback.serve(node, access)) {
             Map<String, String> environment =
                     Map.of("HOME", "/nonexistent", "RAFTQUEUE_SERVER", http.address(), "RAFTQUEUE_TOKEN", token);
 

@@ -29,12 +29,6 @@ class TenantCommandsTest extends ProxiedNodeFixture {
     private static final EncodedMessage WITH_SQS_GROUP =
             new EncodedMessage(0, new byte[] {'s'}, "text/plain", Map.of(":tenant", "old"), Instant.EPOCH, null);
 
-    private void usePlainRoutes(boolean plain) {
-        if (plain) {
-            onEveryRequest(request -> request.startsWith("POST /client") ? proxyResponse(404, "") : forward(request));
-        }
-    }
-
     private static List<String> cells(CommandRun run) {
         return run.lines().stream()
                 .map(line -> line.strip().replaceAll(" {2,}", "|").replaceAll("\\|[<\\d.]+ ?m?s", "|age"))

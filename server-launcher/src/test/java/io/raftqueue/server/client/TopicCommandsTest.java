@@ -24,12 +24,6 @@ class TopicCommandsTest extends ProxiedNodeFixture {
     private final String billing = name + "-billing";
     private final String emails = name + "-emails";
 
-    private void usePlainRoutes(boolean plain) {
-        if (plain) {
-            onEveryRequest(request -> request.startsWith("POST /client") ? proxyResponse(404, "") : forward(request));
-        }
-    }
-
     private CommandRun succeed(String... arguments) {
         CommandRun run = run(arguments);
         assertThat(run.code()).as(run.err()).isZero();

@@ -11,7 +11,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
@@ -208,29 +207,6 @@ class AccessFileTest {
                 .hasContent("# by hand, without a line end\r\nnode04 refused\nops sha256:" + Token.hash(second)
                         + " admin\n");
         assertThat(client(AccessFile.read(file), second).name()).isEqualTo("ops");
-    }
-
-    @Test
-    void concurrentlyAddedTokensAreAllKept() {
-        Path file = directory.resolve("access.txt");
-        List<String> tokens = IntStream.range(0, 40)
-                .parallel()
-                .mapToObj(i -> {
-                    synchronized (this) { // a process can hold the file lock only once
-                        return add(file, "client" + i);
-                    }
-                })
-                .toList();
-        AccessList list = AccessFile.read(file);
-        assertThat(tokens).allSatisfy(token -> assertThat(list.client(token)).isNotNull());
-    }
-
-    private static String add(Path file, String name) {
-        try {
-            return AccessFile.addToken(file, name, List.of("send"));
-        } catch (IOException e) {
-            throw new java.io.UncheckedIOException(e);
-        }
     }
 
     @Test

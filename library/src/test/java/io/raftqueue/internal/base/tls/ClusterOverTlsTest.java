@@ -53,13 +53,16 @@ class ClusterOverTlsTest {
         nodes.forEach(RaftNode::close);
     }
 
-    private RaftNodeBuilder builder(String id, TestAuthority.Issued certificate) {
+    private RaftNodeBuilder builder(String id) {
         return RaftNode.builder()
                 .transport(TestTransport.SELECTED)
                 .id(id)
                 .directory(directory.resolve(id))
-                .jmx(false)
-                .tls(Tls.pem(certificate.writeTo(directory.resolve(id + ".pem"))));
+                .jmx(false);
+    }
+
+    private RaftNodeBuilder builder(String id, TestAuthority.Issued certificate) {
+        return builder(id).tls(Tls.pem(certificate.writeTo(directory.resolve(id + ".pem"))));
     }
 
     private RaftNode start(RaftNodeBuilder builder) {
@@ -124,13 +127,8 @@ class ClusterOverTlsTest {
         start(builder("node01", shop.member("node01"))
                 .raftAddress("localhost:" + ports.get(0))
                 .bootstrap());
-        RaftNode plain = start(RaftNode.builder()
-                .transport(TestTransport.SELECTED)
-                .id("node02")
-                .directory(directory.resolve("node02"))
-                .jmx(false)
-                .raftAddress("localhost:" + ports.get(1))
-                .join("localhost:" + ports.get(0)));
+        RaftNode plain =
+                start(builder("node02").raftAddress("localhost:" + ports.get(1)).join("localhost:" + ports.get(0)));
         await().during(Duration.ofSeconds(3))
                 .until(() -> plain.status()
                         .notReady()
@@ -211,13 +209,7 @@ class ClusterOverTlsTest {
     @Tag("slow")
     void applicationContextIsUsedAndReloaded() throws Exception {
         var certificate = new AtomicReference<>(shop.member("node01"));
-        RaftNode node = start(RaftNode.builder()
-                .transport(TestTransport.SELECTED)
-                .id("node01")
-                .directory(directory.resolve("node01"))
-                .jmx(false)
-                .standalone()
-                .tls(Tls.of(() -> context(certificate.get()))));
+        RaftNode node = start(builder("node01").standalone().tls(Tls.of(() -> context(certificate.get()))));
         node.awaitReady(TIMEOUT);
         try (var log = new LoggedLines(NodeTls.class)) {
             certificate.set(shop.member("node01"));
@@ -231,18 +223,12 @@ class ClusterOverTlsTest {
     void contextSupplierIsRetriedAfterError() {
         SSLContext first = context(shop.member("node01"));
         var calls = new AtomicInteger();
-        start(RaftNode.builder()
-                .transport(TestTransport.SELECTED)
-                .id("node01")
-                .directory(directory.resolve("node01"))
-                .jmx(false)
-                .standalone()
-                .tls(Tls.of(() -> {
-                    if (calls.incrementAndGet() == 2) {
-                        throw new NoClassDefFoundError("com/shop/Certificates");
-                    }
-                    return first;
-                })));
+        start(builder("node01").standalone().tls(Tls.of(() -> {
+            if (calls.incrementAndGet() == 2) {
+                throw new NoClassDefFoundError("com/shop/Certificates");
+            }
+            return first;
+        })));
         await().until(() -> calls.get() > 2);
     }
 

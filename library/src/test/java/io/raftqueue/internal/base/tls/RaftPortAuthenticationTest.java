@@ -2,6 +2,7 @@ package io.raftqueue.internal.base.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import io.raftqueue.RaftNode;
 import io.raftqueue.Tls;
@@ -24,6 +25,7 @@ import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
@@ -35,6 +37,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Which peers the Raft port of a node with certificates accepts, and what it logs about the others. */
 @Timeout(120)
@@ -116,43 +121,31 @@ class RaftPortAuthenticationTest {
         assertThat(log.drain()).isEmpty();
     }
 
-    @Test
-    void anotherAuthorityOfTheSameNameIsNotTrusted() throws Exception {
-        assertRejected(new TestAuthority("shop").member("node02"), "that is another one of the same name");
-    }
-
-    @Test
-    void anotherAuthorityIsNotTrusted() throws Exception {
-        assertRejected(
-                new TestAuthority("other").member("node02"), "signed by CN=other, and this node trusts only CN=shop");
-    }
-
-    @Test
-    void expiredCertificateIsRejected() throws Exception {
+    static Stream<Arguments> unacceptableCertificates() {
         Instant now = Instant.now();
-        assertRejected(
-                SHOP.issue(now.minusSeconds(90), now.minusSeconds(30), "urn:raftqueue:shop:node02"),
-                "its certificate expired at ");
+        String member = "urn:raftqueue:shop:node02";
+        return Stream.of(
+                arguments("that is another one of the same name", new TestAuthority("shop").member("node02")),
+                arguments(
+                        "signed by CN=other, and this node trusts only CN=shop",
+                        new TestAuthority("other").member("node02")),
+                arguments(
+                        "its certificate expired at ", SHOP.issue(now.minusSeconds(90), now.minusSeconds(30), member)),
+                arguments(
+                        "compare the clocks of both machines",
+                        SHOP.issue(now.plusSeconds(600), now.plusSeconds(900), member)),
+                arguments(
+                        "is for urn:raftqueue:test:node01, and this node is in cluster shop",
+                        SHOP.issue("urn:raftqueue:test:node01")),
+                arguments(
+                        "is for node01.shop, and this node is in cluster shop",
+                        SHOP.issue("localhost", "node01.shop")));
     }
 
-    @Test
-    void notYetValidCertificateIsRejected() throws Exception {
-        Instant now = Instant.now();
-        assertRejected(
-                SHOP.issue(now.plusSeconds(600), now.plusSeconds(900), "urn:raftqueue:shop:node02"),
-                "compare the clocks of both machines");
-    }
-
-    @Test
-    void otherClusterUnderSameAuthorityIsRejected() throws Exception {
-        assertRejected(
-                SHOP.issue("urn:raftqueue:test:node01"),
-                "is for urn:raftqueue:test:node01, and this node is in cluster shop");
-    }
-
-    @Test
-    void webServerCertificateIsRejected() throws Exception {
-        assertRejected(SHOP.issue("localhost", "node01.shop"), "is for node01.shop, and this node is in cluster shop");
+    @ParameterizedTest(name = "{0}")
+    @MethodSource("unacceptableCertificates")
+    void unacceptableCertificateIsRejected(String reason, TestAuthority.Issued certificate) throws Exception {
+        assertRejected(certificate, reason);
     }
 
     @Test

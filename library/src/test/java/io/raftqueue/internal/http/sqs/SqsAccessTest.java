@@ -335,11 +335,7 @@ class SqsAccessTest {
             sender.sendMessage(r -> r.queueUrl(url).messageBody("m"));
             sender.getQueueUrl(r -> r.queueName("unprepared"));
 
-            assertThat(RawHttp.once(
-                                    http.address(),
-                                    "GET /metrics HTTP/1.1",
-                                    List.of("Authorization: Bearer " + TOKENS.get("admin")),
-                                    new byte[0])
+            assertThat(RawHttp.once(http.address(), "GET /metrics", "", "Authorization: Bearer " + TOKENS.get("admin"))
                             .text())
                     .contains("raftqueue_http_unprepared_total{why=\"tokenless\"} 2");
         }

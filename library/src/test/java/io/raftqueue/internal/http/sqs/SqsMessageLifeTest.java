@@ -1,6 +1,5 @@
 package io.raftqueue.internal.http.sqs;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -29,20 +28,15 @@ class SqsMessageLifeTest {
     private static final class Server implements AutoCloseable {
         final SingleNodeFixture fixture = new SingleNodeFixture();
         final RaftNode node = fixture.node;
-        final HttpAdapter http =
-                HttpAdapter.builder(node).address("localhost:0").start();
+        final HttpAdapter http = fixture.serve();
 
         /** @param body JSON with single quotes */
         JsonNode call(String action, String queue, String body, String... headers) throws IOException {
             var all = new ArrayList<>(List.of(headers));
             all.add("X-Amz-Target: AmazonSQS." + action);
-            String request = "POST /000000000000/" + queue + " HTTP/1.1";
-            return JSON.readTree(RawHttp.once(
-                            http.address(),
-                            request,
-                            all,
-                            body.replace('\'', '"').getBytes(UTF_8))
-                    .body());
+            String json = body.replace('\'', '"');
+            return RawHttp.once(http.address(), "POST /000000000000/" + queue, json, all.toArray(String[]::new))
+                    .json();
         }
 
         void create(String queue, String attributes) throws IOException {
@@ -59,7 +53,6 @@ class SqsMessageLifeTest {
 
         @Override
         public void close() {
-            http.close();
             fixture.close();
         }
     }
@@ -317,10 +310,7 @@ class SqsMessageLifeTest {
     @Test
     void invalidWaitTimeFromAnImportIsNamed() throws IOException {
         RawHttp.once(
-                sqs.http.address(),
-                "PUT /queues/q HTTP/1.1",
-                List.of(),
-                "{\"labels\":{\"sqs:ReceiveMessageWaitTimeSeconds\":\"soon\"}}".getBytes(UTF_8));
+                sqs.http.address(), "PUT /queues/q", "{\"labels\":{\"sqs:ReceiveMessageWaitTimeSeconds\":\"soon\"}}");
 
         assertThat(sqs.call("ReceiveMessage", "q", "{}").path("message").asText())
                 .contains("ReceiveMessageWaitTimeSeconds", "<= 20");

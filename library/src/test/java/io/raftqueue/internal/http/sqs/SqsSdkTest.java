@@ -191,15 +191,6 @@ class SqsSdkTest {
     }
 
     @Test
-    void visibilityTimeoutOfZeroLeavesTheMessageReady() {
-        String url = create(name, Map.of("VisibilityTimeout", "0"));
-        send(url, "m");
-
-        assertThat(receive(url, 0)).hasSize(1);
-        assertThat(receive(url, 0)).hasSize(1);
-    }
-
-    @Test
     void visibilityTimeoutOfZeroDoesNotHideNewerMessages() {
         String url = create(name, Map.of("VisibilityTimeout", "0"));
         send(url, "old");

@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.RaftNode;
 import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.http.Loopback;
 import io.raftqueue.http.RawHttp;
 import io.raftqueue.http.RawHttp.RawResponse;
 import io.raftqueue.internal.node.SingleNodeFixture;
@@ -53,7 +53,7 @@ class SqsWireTest {
     }
 
     private static RawResponse post(String path, String body, String... headers) throws IOException {
-        return RawHttp.once(cluster.address(1), "POST " + path + " HTTP/1.1", List.of(headers), body.getBytes(UTF_8));
+        return RawHttp.once(cluster.address(1), "POST " + path, body, headers);
     }
 
     private RawResponse query(String form) throws IOException {
@@ -117,20 +117,14 @@ class SqsWireTest {
 
     @Test
     void entryAboveTheLimitOfTheNodeFailsAlone() throws Exception {
-        try (var small = new SingleNodeFixture(); // its maxMessageBytes is 1,000
-                HttpAdapter http =
-                        HttpAdapter.builder(small.node).address("localhost:0").start()) {
-            String request = "POST " + path + " HTTP/1.1";
-            RawHttp.once(
-                    http.address(), request, List.of(FORM), ("Action=CreateQueue&QueueName=" + name).getBytes(UTF_8));
+        try (var small = new SingleNodeFixture()) { // its maxMessageBytes is 1,000
+            String address = small.serve().address();
+            RawHttp.once(address, "POST " + path, "Action=CreateQueue&QueueName=" + name, FORM);
             String form = "Action=SendMessageBatch&E.1.Id=fits&E.1.MessageBody=" + "x".repeat(1_000)
                     + "&E.2.Id=large&E.2.MessageBody=" + "%C3%A9".repeat(501);
 
-            RawResponse sent = RawHttp.once(
-                    http.address(),
-                    request,
-                    List.of(FORM),
-                    form.replace("E.", "SendMessageBatchRequestEntry.").getBytes(UTF_8));
+            RawResponse sent =
+                    RawHttp.once(address, "POST " + path, form.replace("E.", "SendMessageBatchRequestEntry."), FORM);
 
             assertStatus(200, sent);
             assertThat(xpath(sent, "//SendMessageBatchResultEntry/Id")).isEqualTo("fits");
@@ -246,7 +240,7 @@ class SqsWireTest {
     }
 
     private static RawResponse get(String target, String... headers) throws IOException {
-        return RawHttp.once(cluster.address(1), "GET " + target + " HTTP/1.1", List.of(headers), new byte[0]);
+        return RawHttp.once(cluster.address(1), "GET " + target, "", headers);
     }
 
     @Test
@@ -352,9 +346,7 @@ class SqsWireTest {
 
     @Test
     void shutdownEndsALongPollWithAnEmptyResult() throws IOException {
-        HttpAdapter closing = HttpAdapter.builder(cluster.nodes.node(1))
-                .address("localhost:0")
-                .start();
+        HttpAdapter closing = Loopback.serve(cluster.nodes.node(1));
         try (closing;
                 var client = new RawHttp(closing.address())) {
             String request = longPoll().replace("\r\n\r\n", "\r\nExpect: 100-continue\r\n\r\n");
@@ -378,12 +370,8 @@ class SqsWireTest {
     void jsonErrorHasTheTypeOfSqsAndTheCodeThatSdksReport(String body, String type, String code) throws IOException {
         RawResponse response = json("SendMessage", body);
 
-        assertThat(tree(response).get("__type").asText()).isEqualTo("com.amazonaws.sqs#" + type);
+        assertThat(response.json().get("__type").asText()).isEqualTo("com.amazonaws.sqs#" + type);
         assertThat(response.head()).contains("x-amzn-query-error: " + code + ";Sender");
-    }
-
-    private static JsonNode tree(RawResponse response) throws IOException {
-        return new ObjectMapper().readTree(response.body());
     }
 
     @Test
@@ -391,14 +379,16 @@ class SqsWireTest {
         String accept = "Accept: application/json, text/plain, */*";
         query("Action=SendMessage&MessageBody=%22a%0D%3C");
 
-        JsonNode message = tree(get(path + "?Action=ReceiveMessage&AttributeName.1=ApproximateReceiveCount", accept))
+        JsonNode message = get(path + "?Action=ReceiveMessage&AttributeName.1=ApproximateReceiveCount", accept)
+                .json()
                 .at("/ReceiveMessageResponse/ReceiveMessageResult/messages/0");
 
         assertThat(message.get("Body").asText()).isEqualTo("\"a\r<");
         assertThat(message.get("Attributes")).hasToString("[{\"Name\":\"ApproximateReceiveCount\",\"Value\":\"1\"}]");
-        assertThat(tree(get(path + "?Action=Dance", accept)).at("/Error/Code").asText())
+        assertThat(get(path + "?Action=Dance", accept).json().at("/Error/Code").asText())
                 .isEqualTo("InvalidAction");
-        assertThat(tree(get(path + "?Action=PurgeQueue", accept))
+        assertThat(get(path + "?Action=PurgeQueue", accept)
+                        .json()
                         .get("PurgeQueueResponse")
                         .fieldNames())
                 .toIterable()

@@ -26,8 +26,11 @@ import org.junit.jupiter.api.Test;
 @Tag("deterministic")
 class OpenCallsTest {
     private static final long DEADLINE = 1_000_000_000L;
+    private static final MessageBody RESULT = new MessageBody(new byte[60_000], "text/plain", Map.of(), 1, null);
 
     private final OpenCalls calls = new OpenCalls("node01", new HeapBudget(1L << 40).share(), () -> {});
+    private final HeapBudget budget = new HeapBudget(128 << 20);
+    private final OpenCalls ofSmallHeap = new OpenCalls("node01", budget.share(), () -> {});
     private final List<String> lateResults = new ArrayList<>();
 
     private OpenCall<String> call(boolean mutates) {
@@ -45,6 +48,15 @@ class OpenCallsTest {
 
     private OpenCall<String> send(int bytes) {
         return new OpenCall<>(new CompletableFuture<>(), lateResults::add, bytes, bytes, true, DEADLINE, 0);
+    }
+
+    /** Returns how many fit into the small heap. */
+    private long admitAcksWithResults() {
+        var plain = new DeliveryCommand.Ack("q", 1, List.of(new DeliveryCommand.Delivery(1, 1)));
+        var ack = new AckWithResults(plain, List.of(0), List.of(RESULT));
+        return Stream.generate(() -> new Submission(ack, new CompletableFuture<>(), late -> {}, DEADLINE, 0))
+                .takeWhile(ofSmallHeap::admit)
+                .count();
     }
 
     private static Throwable failure(OpenCall<?> call) {
@@ -66,8 +78,6 @@ class OpenCallsTest {
 
     @Test
     void acksAreChargedToTheHeapAndHaveAReserveInAFullOne() {
-        var budget = new HeapBudget(128 << 20);
-        var ofSmallHeap = new OpenCalls("node01", budget.share(), () -> {});
         budget.share().add(budget.free());
         List<OpenCall<String>> admitted =
                 Stream.generate(() -> large(10)).takeWhile(ofSmallHeap::admit).toList();
@@ -82,58 +92,37 @@ class OpenCallsTest {
     /** Without a leader, nothing leaves the queue until its deadline. */
     @Test
     void waitingAcksWithResultsFitIntoTheHeap() {
-        var budget = new HeapBudget(128 << 20);
-        var ofSmallHeap = new OpenCalls("node01", budget.share(), () -> {});
-        var result = new MessageBody(new byte[60_000], "text/plain", Map.of(), 1, null);
-        var ack = new AckWithResults(
-                new DeliveryCommand.Ack("q", 1, List.of(new DeliveryCommand.Delivery(1, 1))),
-                List.of(0),
-                List.of(result));
+        long admitted = admitAcksWithResults();
 
-        long admitted = Stream.generate(() -> new Submission(ack, new CompletableFuture<>(), late -> {}, DEADLINE, 0))
-                .takeWhile(ofSmallHeap::admit)
-                .count();
-
-        assertThat(admitted * result.size()).isLessThan(budget.heap());
+        assertThat(admitted * RESULT.size()).isLessThan(budget.heap());
         assertThat(ofSmallHeap.admit(large(10))).as("a plain ack").isTrue();
     }
 
     @Test
     void resultsOfWaitingAcksThatSendFitIntoTheHeap() {
-        var budget = new HeapBudget(128 << 20);
-        var ofSmallHeap = new OpenCalls("node01", budget.share(), () -> {});
-        var result = new MessageBody(new byte[60_000], "text/plain", Map.of(), 1, null);
         var next = new SendingCommand.TargetedSend("next", new MessageBody(new byte[8], "", Map.of(), 1, null));
         var ack = new AckWithResults(
                 new SendingCommand.AckAndSend("q", 1, new DeliveryCommand.Delivery(1, 1), List.of(next)),
                 List.of(0),
-                List.of(result));
+                List.of(RESULT));
 
         long admitted = Stream.generate(() -> new Submission(
                         ack, Growth.of(ack, queue -> null), new CompletableFuture<>(), late -> {}, DEADLINE, 0))
                 .takeWhile(ofSmallHeap::admit)
                 .count();
 
-        assertThat(admitted * result.size()).isLessThan(budget.heap());
+        assertThat(admitted * RESULT.size()).isLessThan(budget.heap());
     }
 
     @Test
     void waitingResultsLeaveTheReserveToAPlainAckOfManyMessages() {
-        var budget = new HeapBudget(128 << 20);
-        var ofSmallHeap = new OpenCalls("node01", budget.share(), () -> {});
-        var withResult = new AckWithResults(
-                new DeliveryCommand.Ack("q", 1, List.of(new DeliveryCommand.Delivery(1, 1))),
-                List.of(0),
-                List.of(new MessageBody(new byte[60_000], "text/plain", Map.of(), 1, null)));
         var plain = new DeliveryCommand.Ack(
                 "other",
                 2,
                 LongStream.rangeClosed(1, 500)
                         .mapToObj(id -> new DeliveryCommand.Delivery(id, 1))
                         .toList());
-        Stream.generate(() -> new Submission(withResult, new CompletableFuture<>(), late -> {}, DEADLINE, 0))
-                .takeWhile(ofSmallHeap::admit)
-                .forEach(call -> {});
+        admitAcksWithResults();
 
         var call = new Submission(plain, new CompletableFuture<>(), late -> {}, DEADLINE, 0);
 

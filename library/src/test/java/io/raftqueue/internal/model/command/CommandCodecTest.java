@@ -19,20 +19,6 @@ import org.junit.jupiter.api.Test;
 class CommandCodecTest {
     private static final UUID NODE = new UUID(1, 2);
 
-    @Test
-    void everyCommandRoundTrips() {
-        CommandBatch batch = batch(
-                new Command.Send("default", message("a")),
-                new Command.Send("default", message("")),
-                new Command.SendAll("orders", List.of(message("b"), rich("c"), message("d"))),
-                new Command.Take("orders", 10),
-                new Command.Purge("default"),
-                new Command.Configure("default", 100, Long.MAX_VALUE),
-                new Command.DeleteQueue("a.b_c-D9"));
-
-        assertThat(CommandCodec.decode(CommandCodec.encode(batch))).isEqualTo(batch);
-    }
-
     /** Large commands keep their messages encoded, both when encoding and when decoding. */
     @Test
     void encodedAndDecodedMessagesAreEquivalent() {

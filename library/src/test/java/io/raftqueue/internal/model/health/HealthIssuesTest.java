@@ -51,15 +51,18 @@ class HealthIssuesTest {
                 settings.apply(QueueSettings.DEFAULTS));
     }
 
-    private static List<String> ofQueues(Duration idleTime, QueueStats... queues) {
+    private static List<HealthIssue> issues(Duration idleTime, Diagnosis diagnosis, QueueStats... queues) {
         return QueueHealth.of(
-                        List.of(queues),
-                        queue -> idleTime,
-                        queue -> Diagnosis.HEALTHY,
-                        queue -> false,
-                        queue -> QueueUsage.NONE,
-                        TopicHealth.NONE)
-                .stream()
+                List.of(queues),
+                queue -> idleTime,
+                queue -> diagnosis,
+                queue -> false,
+                queue -> QueueUsage.NONE,
+                TopicHealth.NONE);
+    }
+
+    private static List<String> ofQueues(Duration idleTime, QueueStats... queues) {
+        return issues(idleTime, Diagnosis.HEALTHY, queues).stream()
                 .map(HealthIssue::description)
                 .toList();
     }
@@ -175,22 +178,10 @@ class HealthIssuesTest {
         QueueStats limited = queue("mails", 7, 0, 9_000_000, settings -> settings.rateLimit(RateLimit.parse("1/h")));
         var heldBack = new Diagnosis(null, null, "rateLimit=1/h", null, TenantLimits.NONE, null);
 
-        assertThat(QueueHealth.of(
-                        List.of(limited),
-                        queue -> Duration.ofMinutes(59),
-                        queue -> heldBack,
-                        queue -> false,
-                        queue -> QueueUsage.NONE,
-                        TopicHealth.NONE))
+        assertThat(issues(Duration.ofMinutes(59), heldBack, limited))
                 .extracting(HealthIssue::description)
                 .containsExactly("mails is held back by rateLimit=1/h: 7 messages waiting");
-        assertThat(QueueHealth.of(
-                        List.of(limited),
-                        queue -> Duration.ofMinutes(62),
-                        queue -> heldBack,
-                        queue -> false,
-                        queue -> QueueUsage.NONE,
-                        TopicHealth.NONE))
+        assertThat(issues(Duration.ofMinutes(62), heldBack, limited))
                 .extracting(HealthIssue::kind)
                 .containsExactly("nobody-takes");
     }
