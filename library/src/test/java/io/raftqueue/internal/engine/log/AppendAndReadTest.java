@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.log;
 
+import static io.raftqueue.internal.engine.log.LogFixture.assertSame;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -49,9 +50,7 @@ class AppendAndReadTest {
         f.log.append(LogFixture.entries(4, 5, 1, 10));
 
         try (LogFixture after = LogFixture.open(disk.crash(n -> false))) {
-            assertThat(after.all())
-                    .usingElementComparator(EntryComparators.BY_CONTENT)
-                    .containsExactlyElementsOf(LogFixture.entries(1, 3, 1, 10));
+            assertSame(after.all(), LogFixture.entries(1, 3, 1, 10));
             assertThat(after.log.durableIndex()).isEqualTo(3);
         }
     }
@@ -65,18 +64,12 @@ class AppendAndReadTest {
                 f.log.append(written.subList(i, Math.min(500, i + 7)));
                 f.log.sync();
             }
-            assertThat(f.all())
-                    .usingElementComparator(EntryComparators.BY_CONTENT)
-                    .containsExactlyElementsOf(written);
+            assertSame(f.all(), written);
         }
         LogOptions uncached = LogFixture.SMALL.withTailCacheBytes(0);
         try (LogFixture f = LogFixture.open(disk.killed(), uncached)) {
-            assertThat(f.all())
-                    .usingElementComparator(EntryComparators.BY_CONTENT)
-                    .containsExactlyElementsOf(written);
-            assertThat(f.log.entries(1, 500, Integer.MAX_VALUE))
-                    .usingElementComparator(EntryComparators.BY_CONTENT)
-                    .containsExactlyElementsOf(written);
+            assertSame(f.all(), written);
+            assertSame(f.log.entries(1, 500, Integer.MAX_VALUE), written);
             assertThat(f.log.entries(100, 500, 1000)).hasSize(10);
             assertThat(f.log.entries(100, 500, 1)).hasSize(1);
             assertThat(f.log.entries(499, 500, 1000)).hasSize(2);
@@ -236,9 +229,7 @@ class AppendAndReadTest {
                     .isEqualTo("rwx------");
         }
         try (LogFixture f = LogFixture.open(NioDirectory.open(path), LogFixture.SMALL.withTailCacheBytes(0))) {
-            assertThat(f.all())
-                    .usingElementComparator(EntryComparators.BY_CONTENT)
-                    .containsExactlyElementsOf(written);
+            assertSame(f.all(), written);
             assertThat(f.directory.identity().epoch()).isGreaterThan(1);
         }
     }

@@ -1,16 +1,15 @@
 package io.raftqueue.internal.engine.log;
 
+import static io.raftqueue.internal.engine.log.LogFixture.install;
 import static io.raftqueue.internal.engine.log.LogQueueModel.openLog;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
 import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.HexFormat;
-import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -19,16 +18,6 @@ import org.junit.jupiter.api.Test;
 class BackupTest {
     private static final BackupOrigin ORIGIN =
             new BackupOrigin(1_790_000_000_000L, new ClockCheckpoint(4, 700, -5, true));
-
-    private static byte[] backup(SegmentedLog log) throws IOException {
-        var bytes = new ByteArrayOutputStream();
-        try (OutgoingBackup backup = OutgoingBackup.begin(log, ORIGIN)) {
-            for (byte[] chunk = backup.next(); chunk.length > 0; chunk = backup.next()) {
-                bytes.write(chunk);
-            }
-        }
-        return bytes.toByteArray();
-    }
 
     private static BackupReader.Content check(byte[] backup) throws IOException {
         return BackupReader.check(new ByteArrayInputStream(backup));
@@ -49,7 +38,7 @@ class BackupTest {
         model.take(1, 20);
         model.send(2, 1, 1_200_000);
         model.snapshot();
-        byte[] backup = backup(model.log);
+        byte[] backup = LogFixture.backup(model.log, ORIGIN);
         long waiting =
                 model.queues.values().stream().mapToLong(q -> q[1] - q[0]).sum();
         assertThat(check(backup)).isEqualTo(new BackupReader.Content(ORIGIN, model.applied, 4, waiting, backup.length));
@@ -70,7 +59,7 @@ class BackupTest {
         model.send(1, 3, 5);
         model.send(2, 1, 8);
         model.snapshot();
-        byte[] backup = backup(model.log);
+        byte[] backup = LogFixture.backup(model.log, ORIGIN);
         LogFixture f = openLog(new SimulatedDisk());
         for (int length = 0; length < backup.length; length++) {
             byte[] truncated = Arrays.copyOf(backup, length);
@@ -102,15 +91,10 @@ class BackupTest {
         follower.snapshot();
         leader.take(1, 8);
         leader.snapshot();
-        try (OutgoingBackup backup = OutgoingBackup.begin(follower.log, ORIGIN);
-                OutgoingSnapshot newer = leader.log.openSnapshotSource(snapshot -> List.of())) {
+        try (OutgoingBackup backup = OutgoingBackup.begin(follower.log, ORIGIN)) {
             backup.next();
             assertThat(backup.next()).isNotEmpty();
-            IncomingSnapshot arriving = follower.log.receiveSnapshot();
-            while (!arriving.complete()) {
-                arriving.write(arriving.offset(), newer.read(arriving.offset(), 1 << 20));
-            }
-            arriving.install();
+            install(leader.log, follower.log, 1 << 20);
             LogFixture.reclaim(follower.log, 4);
             for (byte[] chunk = backup.next(); chunk.length > 0; chunk = backup.next()) {}
             assertThat(backup.isIntact()).isFalse();
@@ -120,11 +104,12 @@ class BackupTest {
 
     /** Backups are kept for years: a change here is a new version, and this one must still be read. */
     @Test
-    void theFormatIsPinned() throws IOException {
+    void theFormatIsPinned() {
         LogQueueModel model = node();
         model.send(1, 2, 3);
         model.snapshot();
-        assertThat(HexFormat.of().formatHex(backup(model.log))).isEqualTo(PINNED);
+        assertThat(HexFormat.of().formatHex(LogFixture.backup(model.log, ORIGIN)))
+                .isEqualTo(PINNED);
     }
 
     private static final String PINNED =

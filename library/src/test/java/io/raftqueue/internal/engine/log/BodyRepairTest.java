@@ -98,10 +98,7 @@ class BodyRepairTest {
         }
 
         String first(String prefix, String suffix) {
-            return disk.list().stream()
-                    .filter(name -> name.startsWith(prefix) && name.endsWith(suffix))
-                    .findFirst()
-                    .orElseThrow();
+            return disk.list(prefix, suffix).get(0);
         }
     }
 

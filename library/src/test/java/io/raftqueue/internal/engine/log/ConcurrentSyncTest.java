@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.log;
 
+import static io.raftqueue.internal.engine.log.LogFixture.assertSame;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.engine.consensus.Entry;
@@ -113,14 +114,12 @@ class ConcurrentSyncTest {
         inNewThread(() -> f.log.append(all.subList(3, 60))).get(60, TimeUnit.SECONDS);
 
         assertThat(f.log.durableIndex()).isZero();
-        assertThat(f.all()).usingElementComparator(EntryComparators.BY_CONTENT).isEqualTo(all);
+        assertSame(f.all(), all);
         resume.countDown();
         sync.join();
         f.log.sync();
         try (LogFixture after = LogFixture.open(disk.crash(n -> false))) {
-            assertThat(after.all())
-                    .usingElementComparator(EntryComparators.BY_CONTENT)
-                    .isEqualTo(all);
+            assertSame(after.all(), all);
         }
     }
 

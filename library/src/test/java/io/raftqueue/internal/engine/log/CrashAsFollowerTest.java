@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.log;
 
+import static io.raftqueue.internal.engine.log.LogFixture.runUntilPowerCut;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
@@ -38,11 +39,7 @@ class CrashAsFollowerTest {
             for (long n = 1; n <= reference.operations(); n++) {
                 SimulatedDisk disk = new SimulatedDisk().faultIn(n, Fault.POWER_CUT);
                 FollowerRun run = new FollowerRun(seed);
-                try {
-                    run.run(disk, STEPS, () -> {});
-                } catch (SimulatedDisk.PowerCut stopped) {
-                    assertThat(stopped).hasMessageContaining("operation " + n);
-                }
+                runUntilPowerCut(n, () -> run.run(disk, STEPS, () -> {}));
                 for (int pattern = 0; pattern < 4; pattern++) {
                     run.check(afterCrash(disk, pattern, n), "seed " + seed + " operation " + n + " pattern " + pattern);
                     recoveries++;

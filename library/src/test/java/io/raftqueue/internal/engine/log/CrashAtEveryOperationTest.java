@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.log;
 
+import static io.raftqueue.internal.engine.log.LogFixture.runUntilPowerCut;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
@@ -51,11 +52,7 @@ class CrashAtEveryOperationTest {
             for (long n = 1; n <= reference.operations(); n++) {
                 SimulatedDisk disk = new SimulatedDisk().faultIn(n, Fault.POWER_CUT);
                 RecordedRun run = new RecordedRun(seed, STEPS);
-                try {
-                    run.run(disk);
-                } catch (SimulatedDisk.PowerCut stopped) {
-                    assertThat(stopped).hasMessageContaining("operation " + n);
-                }
+                runUntilPowerCut(n, () -> run.run(disk));
                 for (int pattern = 0; pattern < 7; pattern++) {
                     run.check(
                             disk.crash(survivalPattern(pattern, n)),
@@ -85,11 +82,7 @@ class CrashAtEveryOperationTest {
 
     private static void killThenCutPower(long seed, long n, long m) {
         SimulatedDisk disk = new SimulatedDisk().faultIn(n, Fault.POWER_CUT);
-        try {
-            new RecordedRun(seed, STEPS).run(disk);
-        } catch (SimulatedDisk.PowerCut killed) {
-            assertThat(killed).hasMessageContaining("operation " + n);
-        }
+        runUntilPowerCut(n, () -> new RecordedRun(seed, STEPS).run(disk));
         LogFixture next = LogFixture.open(disk.restarted());
         long last = next.log.durableIndex();
         long term = next.log.term();
@@ -116,11 +109,7 @@ class CrashAtEveryOperationTest {
             for (long n = 1; n <= reference.operations(); n += 3) {
                 SimulatedDisk disk = new SimulatedDisk().faultIn(n, Fault.POWER_CUT);
                 RecordedRun run = new RecordedRun(seed, STEPS);
-                try {
-                    run.run(disk);
-                } catch (SimulatedDisk.PowerCut stopped) {
-                    assertThat(stopped).hasMessageContaining("operation " + n);
-                }
+                runUntilPowerCut(n, () -> run.run(disk));
                 for (long m = 1; ; m++) {
                     SimulatedDisk second = disk.crash(survivalPattern(2, n)).faultIn(m, Fault.POWER_CUT);
                     try {

@@ -9,6 +9,8 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Sends, takes, snapshots, deletions and compactions, interrupted at every file operation: every waiting message keeps
@@ -71,8 +73,7 @@ class CrashWithMessagesTest {
         f.log.reclaim();
         f.log.reclaim();
         found.checkBodies(context + ", later");
-        new LogQueueModel(LogFixture.open(crashed.crash(n -> false), LogFixture.SMALL, LogQueueModel.BODIES).log)
-                .checkBodies(context + ", and again");
+        new LogQueueModel(LogQueueModel.openLog(crashed.crash(n -> false)).log).checkBodies(context + ", and again");
     }
 
     private static void injectAtEveryOperation(long seed, Fault fault) {
@@ -103,27 +104,11 @@ class CrashWithMessagesTest {
         injectAtEveryOperation(1, Fault.POWER_CUT);
     }
 
-    @Test
-    void powerCuts() {
-        for (long seed = 2; seed <= 6; seed++) {
-            injectAtEveryOperation(seed, Fault.POWER_CUT);
+    @ParameterizedTest
+    @CsvSource({"POWER_CUT, 2, 6", "IO_ERROR, 31, 32", "NO_SPACE, 41, 42", "SHORT_WRITE, 51, 51"})
+    void everyBodySurvives(Fault fault, long firstSeed, long lastSeed) {
+        for (long seed = firstSeed; seed <= lastSeed; seed++) {
+            injectAtEveryOperation(seed, fault);
         }
-    }
-
-    @Test
-    void errors() {
-        injectAtEveryOperation(31, Fault.IO_ERROR);
-        injectAtEveryOperation(32, Fault.IO_ERROR);
-    }
-
-    @Test
-    void noSpace() {
-        injectAtEveryOperation(41, Fault.NO_SPACE);
-        injectAtEveryOperation(42, Fault.NO_SPACE);
-    }
-
-    @Test
-    void shortWrites() {
-        injectAtEveryOperation(51, Fault.SHORT_WRITE);
     }
 }

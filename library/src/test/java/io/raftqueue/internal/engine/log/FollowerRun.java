@@ -43,7 +43,7 @@ final class FollowerRun {
 
     FollowerRun(long seed) {
         random = new Random(seed);
-        leader = new LogQueueModel(LogFixture.open(new SimulatedDisk(), LogFixture.SMALL, LogQueueModel.BODIES).log);
+        leader = new LogQueueModel(LogQueueModel.openLog(new SimulatedDisk()).log);
     }
 
     void run(SimulatedDisk disk, int steps, Runnable afterEachStep) {
@@ -244,7 +244,7 @@ final class FollowerRun {
             f.log.reclaim();
             follower.checkBodies(context + ", later");
         }
-        try (LogFixture again = LogFixture.open(crashed.crash(n -> false), LogFixture.SMALL, LogQueueModel.BODIES)) {
+        try (LogFixture again = LogQueueModel.openLog(crashed.crash(n -> false))) {
             LogQueueModel follower = new LogQueueModel(again.log);
             assertThat(LogQueueModel.encode(follower.queues))
                     .as(context)

@@ -198,8 +198,7 @@ class FullDiskTest {
                 }
                 for (int left = 0; left < 6; left++) {
                     int name = left;
-                    try (LogFixture after =
-                            LogFixture.open(disk.crash(n -> n == name), LogFixture.SMALL, LogQueueModel.BODIES)) {
+                    try (LogFixture after = LogQueueModel.openLog(disk.crash(n -> n == name))) {
                         assertThat(after.log.lastIndex()).isGreaterThanOrEqualTo(2);
                         new LogQueueModel(after.log).checkBodies("full at " + full + ", cut at " + cut);
                     }
@@ -293,7 +292,7 @@ class FullDiskTest {
         model.snapshot();
         disk.put("foreign", new byte[(int) disk.usableBytes() - 60_000]);
 
-        reclaim(model, 20);
+        LogFixture.reclaim(model.log, 20);
 
         assertThat(disk.list()).contains(DiskReserve.NAME);
         model.checkBodies("compacted");
@@ -312,7 +311,7 @@ class FullDiskTest {
         model.snapshot();
         disk.put("foreign", new byte[(int) disk.usableBytes() - 100_000]);
 
-        reclaim(model, 20);
+        LogFixture.reclaim(model.log, 20);
 
         assertThat(model.log.sizeInBytes()).isLessThan(1 << 20);
         model.checkBodies("compacted");
@@ -333,7 +332,7 @@ class FullDiskTest {
             model.send(1, 1, 60_000);
             model.take(1, 2);
             model.snapshot();
-            reclaim(model, 5);
+            LogFixture.reclaim(model.log, 5);
             assertThat(disk.list()).anyMatch(name -> name.startsWith("carried-"));
         }
         for (int segment = 0; segment < 10; segment++) {
@@ -346,7 +345,7 @@ class FullDiskTest {
         long keptFree = SegmentPreallocator.margin(OPTIONS.segmentBytes()) / (compacted ? 1 : 4);
         disk.put("foreign", new byte[(int) (disk.usableBytes() - keptFree - 8_000)]);
 
-        reclaim(model, 20);
+        LogFixture.reclaim(model.log, 20);
 
         assertThat(model.log.sizeInBytes()).isLessThan(3L * OPTIONS.segmentBytes());
         model.checkBodies("compacted");
@@ -363,21 +362,17 @@ class FullDiskTest {
             model.send(3, 1, 20);
         }
         model.snapshot();
-        reclaim(model, 200);
+        LogFixture.reclaim(model.log, 200);
         model.take(3, 50);
         model.snapshot();
-        reclaim(model, 5);
+        LogFixture.reclaim(model.log, 5);
 
         model.take(1, 50);
         model.snapshot();
-        reclaim(model, 10);
+        LogFixture.reclaim(model.log, 10);
 
         assertThat(model.log.sizeInBytes()).isLessThan(3L * OPTIONS.segmentBytes());
         model.checkBodies("compacted");
-    }
-
-    private static void reclaim(LogQueueModel model, int runs) {
-        LogFixture.reclaim(model.log, runs);
     }
 
     /** Sends two messages to queue 1 for each to queue 2, until the log has no space for the smallest entry. */

@@ -61,27 +61,6 @@ class LargeBatchesTest {
     }
 
     @Test
-    void oldBatchesReadInTurnAreNotReadAgainForEachMessage() {
-        SlowDisk disk = new SlowDisk(new SimulatedDisk());
-        try (LogFixture f = LogFixture.open(disk, OPTIONS, LogQueueModel.BODIES)) {
-            LogQueueModel model = new LogQueueModel(f.log);
-            for (int queue = 1; queue <= 3; queue++) {
-                model.send(queue, 15_000, 1_000);
-            }
-            model.send(4, 1, 2 << 20);
-            long before = disk.bytesRead();
-            for (int id = 1; id <= 600; id++) {
-                for (int queue = 1; queue <= 3; queue++) {
-                    assertThat(f.log.body(queue, id)).isEqualTo(LogQueueModel.body(queue, id, 1_000));
-                }
-            }
-            assertThat(disk.bytesRead() - before)
-                    .as("1,800 messages of three batches")
-                    .isLessThan(10 * 3 * 15_000_000L);
-        }
-    }
-
-    @Test
     void compactionReadsASegmentOnceHoweverManyQueuesItHolds() {
         SlowDisk disk = new SlowDisk(new SimulatedDisk());
         int segment = 8 << 20;

@@ -8,6 +8,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.UUID;
+import java.util.function.BiConsumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -70,17 +71,20 @@ class LogCorruptionTest {
 
     @Test
     void swappedAndMissingFilesAreNeverServed() {
-        SimulatedDisk stopped = StoppedNode.withEntries(true);
-        List<String> names = stopped.list();
-        for (String one : names) {
+        removeAndSwapFiles(StoppedNode.withEntries(true), StoppedNode::starts);
+        removeAndSwapFiles(StoppedNode.withMessages(), StoppedNode::servesMessages);
+    }
+
+    private static void removeAndSwapFiles(SimulatedDisk stopped, BiConsumer<SimulatedDisk, String> check) {
+        for (String one : stopped.list()) {
             SimulatedDisk missing = stopped.killed();
             missing.remove(one);
-            StoppedNode.starts(missing, "without " + one);
-            for (String other : names) {
+            check.accept(missing, "without " + one);
+            for (String other : stopped.list()) {
                 SimulatedDisk corrupted = stopped.killed();
                 corrupted.put(one, stopped.bytes(other));
                 corrupted.put(other, stopped.bytes(one));
-                StoppedNode.starts(corrupted, one + " and " + other + " swapped");
+                check.accept(corrupted, one + " and " + other + " swapped");
             }
         }
     }
@@ -197,22 +201,6 @@ class LogCorruptionTest {
             rejected += StoppedNode.servesMessages(corrupted, "kind " + i % 5 + " at " + at + " of " + name) ? 0 : 1;
         }
         assertThat(rejected).isGreaterThan(1000);
-    }
-
-    @Test
-    void missingAndSwappedFilesOfMessagesAreNeverServed() {
-        SimulatedDisk stopped = StoppedNode.withMessages();
-        for (String one : stopped.list()) {
-            SimulatedDisk missing = stopped.killed();
-            missing.remove(one);
-            StoppedNode.servesMessages(missing, "without " + one);
-            for (String other : stopped.list()) {
-                SimulatedDisk corrupted = stopped.killed();
-                corrupted.put(one, stopped.bytes(other));
-                corrupted.put(other, stopped.bytes(one));
-                StoppedNode.servesMessages(corrupted, one + " and " + other + " swapped");
-            }
-        }
     }
 
     /** The member could otherwise vote twice in a term. */

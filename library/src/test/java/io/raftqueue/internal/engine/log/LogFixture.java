@@ -6,6 +6,7 @@ import io.raftqueue.internal.base.wire.ByteSource;
 import io.raftqueue.internal.engine.consensus.Entry;
 import io.raftqueue.internal.engine.log.disk.DiskDirectory;
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
+import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -97,6 +98,52 @@ final class LogFixture implements AutoCloseable {
             all.add(log.entry(i));
         }
         return all;
+    }
+
+    /** Compares entries by content, which a record with an array component does not do. */
+    static void assertSame(List<Entry> actual, List<Entry> expected) {
+        assertThat(actual).usingElementComparator((a, b) -> same(a, b) ? 0 : 1).containsExactlyElementsOf(expected);
+    }
+
+    /** Sends the newest snapshot in chunks of this size. Returns whether the receiver has reported a full disk. */
+    static boolean transfer(SegmentedLog from, IncomingSnapshot to, int chunkBytes) {
+        boolean full = false;
+        try (OutgoingSnapshot source = from.openSnapshotSource(snapshot -> List.of())) {
+            while (!to.complete()) {
+                byte[] chunk = source.read(to.offset(), chunkBytes);
+                assertThat(chunk).isNotEmpty();
+                to.write(to.offset(), chunk);
+                full |= to.isDiskFull();
+            }
+            assertThat(source.read(to.offset(), 10)).isEmpty();
+        }
+        return full;
+    }
+
+    /** Transfers the newest snapshot, and returns the result of its installation. */
+    static StoredSnapshot install(SegmentedLog from, SegmentedLog to, int chunkBytes) {
+        IncomingSnapshot receiver = to.receiveSnapshot();
+        transfer(from, receiver, chunkBytes);
+        return receiver.install();
+    }
+
+    static byte[] backup(SegmentedLog log, BackupOrigin origin) {
+        var bytes = new ByteArrayOutputStream();
+        try (OutgoingBackup backup = OutgoingBackup.begin(log, origin)) {
+            for (byte[] chunk = backup.next(); chunk.length > 0; chunk = backup.next()) {
+                bytes.writeBytes(chunk);
+            }
+        }
+        return bytes.toByteArray();
+    }
+
+    /** Runs the work up to the power cut that the disk has at this operation. */
+    static void runUntilPowerCut(long operation, Runnable work) {
+        try {
+            work.run();
+        } catch (SimulatedDisk.PowerCut cut) {
+            assertThat(cut).hasMessageContaining("operation " + operation);
+        }
     }
 
     static boolean same(Entry a, Entry b) {

@@ -87,7 +87,7 @@ public final class LogFuzzTargets {
     }
 
     private static byte[] transferWithTaken() {
-        LogFixture f = LogFixture.open(new SimulatedDisk(), LogFixture.SMALL, LogQueueModel.BODIES);
+        LogFixture f = LogQueueModel.openLog(new SimulatedDisk());
         LogQueueModel model = new LogQueueModel(f.log);
         model.send(1, 9, 20);
         model.send(2, 3, 20);
@@ -243,7 +243,7 @@ public final class LogFuzzTargets {
             queues = SnapshotBytes.read(disk, file.name(), ChecksumFixups.FIXTURE_CHECKSUM)
                     .queues();
         }
-        LogFixture again = LogFixture.open(disk.crash(n -> false), LogFixture.SMALL, LogQueueModel.BODIES);
+        LogFixture again = LogQueueModel.openLog(disk.crash(n -> false));
         for (LogFixture node : List.of(f, again)) {
             for (LiveQueue queue : queues) {
                 for (long id = queue.head(); id < queue.next(); id++) {

@@ -49,10 +49,7 @@ class LogInspectorTest {
     @Test
     void corruptionThatStartupSkipsIsReported() {
         SimulatedDisk disk = stoppedNode();
-        String oldest = disk.list().stream()
-                .filter(name -> SegmentHeader.sequenceOf(name) > 0)
-                .findFirst()
-                .orElseThrow();
+        String oldest = disk.list("log-", ".seg").get(0);
         disk.flip(oldest, 300, 1);
         LogInspector.Report report = LogInspector.of(disk).verify();
         assertThat(report.intact()).isFalse();

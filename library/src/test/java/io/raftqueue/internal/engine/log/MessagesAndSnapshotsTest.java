@@ -101,24 +101,6 @@ class MessagesAndSnapshotsTest {
         }
     }
 
-    /** A reader that has just read the first index can still read from it while another thread reclaims. */
-    @Test
-    void previousFirstIndexIsStillReadable() {
-        try (LogFixture f = openLog(new SimulatedDisk())) {
-            LogQueueModel model = new LogQueueModel(f.log);
-            model.sendEntries(300, 1, 2, 150);
-            model.take(1, 10_000);
-            model.snapshot();
-            long first = f.log.firstIndex();
-            for (int i = 0; i < 5 && f.log.firstIndex() == first; i++) {
-                f.log.reclaim();
-            }
-            assertThat(f.log.firstIndex()).isGreaterThan(first);
-            assertThat(f.log.entries(first, f.log.lastIndex(), Integer.MAX_VALUE))
-                    .hasSize((int) (f.log.lastIndex() - first + 1));
-        }
-    }
-
     @Test
     void oneOldMessageDoesNotPinTheManyAroundIt() {
         SimulatedDisk disk = new SimulatedDisk();
@@ -232,6 +214,7 @@ class MessagesAndSnapshotsTest {
             assertThat(f.log.entry(before))
                     .as("still readable for a concurrent reader")
                     .isNotNull();
+            assertThat(f.log.entries(before, 61, Integer.MAX_VALUE)).hasSize((int) (62 - before));
             long segments = segments((SimulatedDisk) f.disk);
             f.log.reclaim();
             assertThat(segments((SimulatedDisk) f.disk)).isLessThan(segments);

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.log;
 
+import static io.raftqueue.internal.engine.log.LogFixture.install;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -7,7 +8,6 @@ import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HexFormat;
-import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -159,12 +159,7 @@ class MissingBodiesTest {
             var ahead = new LogQueueModel(leader.log);
             ahead.send(1, 1, 400);
             ahead.snapshot();
-            OutgoingSnapshot source = leader.log.openSnapshotSource(snapshot -> List.of());
-            IncomingSnapshot receiver = node.log.receiveSnapshot();
-            while (!receiver.complete()) {
-                receiver.write(receiver.offset(), source.read(receiver.offset(), 1_000));
-            }
-            receiver.install();
+            install(leader.log, node.log, 1_000);
 
             assertThat(node.log.damage().status().exists()).isFalse();
             assertThat(format(disk)).isEqualTo("raftqueue-data 1");

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.log;
 
+import static io.raftqueue.internal.engine.log.LogFixture.runUntilPowerCut;
 import static io.raftqueue.internal.engine.log.LogQueueModel.openLog;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -46,11 +47,7 @@ class RecoveryDurabilityTest {
 
     private static void killThenCutPower(long seed, long n, long m) {
         SimulatedDisk disk = new SimulatedDisk().faultIn(n, Fault.POWER_CUT);
-        try {
-            traffic(disk, seed);
-        } catch (SimulatedDisk.PowerCut killed) {
-            assertThat(killed).hasMessageContaining("operation " + n);
-        }
+        runUntilPowerCut(n, () -> traffic(disk, seed));
         disk.restarted().faultIn(m, Fault.POWER_CUT);
         long recoveredIndex = 0;
         try {

@@ -48,12 +48,13 @@ class SalvageTest {
             f.log.sync();
             f.directory.adoptCluster(new UUID(7, 7));
         }
-        segmentOfSnapshot = files("log-", ".seg").get(files("log-", ".idx").size());
+        segmentOfSnapshot =
+                disk.list("log-", ".seg").get(disk.list("log-", ".idx").size());
     }
 
     @Test
     void aFlippedBitAnywhereInAnIndexLosesNothing() throws IOException {
-        String index = files("log-", ".idx").get(1);
+        String index = disk.list("log-", ".idx").get(1);
         for (int at = 0; at < disk.bytes(index).length; at++) {
             assertThat(lostAfterFlipping(index, at, 1 << at % 8))
                     .as("at %d", at)
@@ -63,7 +64,7 @@ class SalvageTest {
 
     @Test
     void aFlippedBitAnywhereInTheSnapshotLosesNothing() throws IOException {
-        String snapshot = files("snapshot-", ".snap").get(0);
+        String snapshot = disk.list("snapshot-", ".snap").get(0);
         for (int at = 0; at < disk.bytes(snapshot).length; at += 7) {
             assertThat(lostAfterFlipping(snapshot, at, 1 << at % 8))
                     .as("at %d", at)
@@ -73,20 +74,21 @@ class SalvageTest {
 
     @Test
     void aLostIndexLosesOnlyTheMessagesOfItsSegment() throws IOException {
-        assertThat(lostAfterFlipping(files("log-", ".idx").get(1), 20, 0xFF))
+        assertThat(lostAfterFlipping(disk.list("log-", ".idx").get(1), 20, 0xFF))
                 .hasSizeBetween(1, LogFixture.SMALL.segmentBytes() / BYTES);
     }
 
     @Test
     void aDamagedHeaderOfASegmentLosesNothing() throws IOException {
         for (int at = 0; at < SegmentHeader.BYTES; at++) {
-            assertThat(lostAfterFlipping(files("log-", ".seg").get(1), at, 2)).isEmpty();
+            assertThat(lostAfterFlipping(disk.list("log-", ".seg").get(1), at, 2))
+                    .isEmpty();
         }
     }
 
     @Test
     void aCompactedFileWithADamagedHeaderOrSummaryLosesNothing() throws IOException {
-        String file = files("carried-", ".seg").get(0);
+        String file = disk.list("carried-", ".seg").get(0);
 
         assertThat(lostAfterFlipping(file, 20, 0xFF)).isEmpty();
         assertThat(lostAfterFlipping(file, disk.bytes(file).length - 20, 0xFF)).isEmpty();
@@ -106,13 +108,6 @@ class SalvageTest {
 
         disk.flip(TermAndVote.NAME, SlotFile.SLOT_BYTES + 20, 1);
         assertThat(lostAfterFlipping(TermAndVote.NAME, 20, 1)).isEmpty();
-    }
-
-    private List<String> files(String prefix, String suffix) {
-        return disk.list().stream()
-                .filter(name -> name.startsWith(prefix) && name.endsWith(suffix))
-                .sorted()
-                .toList();
     }
 
     private List<Long> lostAfterFlipping(String file, int at, int mask) throws IOException {

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.log;
 
+import static io.raftqueue.internal.engine.log.LogFixture.install;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -85,13 +86,7 @@ class ScatteredReadsTest {
         /** Returns a new node that has received this one's messages in compacted files. */
         Node transferred() {
             Node follower = new Node(options);
-            IncomingSnapshot to = follower.log().receiveSnapshot();
-            try (OutgoingSnapshot source = log().openSnapshotSource(snapshot -> List.of())) {
-                while (!to.complete()) {
-                    to.write(to.offset(), source.read(to.offset(), 1 << 20));
-                }
-            }
-            to.install();
+            install(log(), follower.log(), 1 << 20);
             return follower;
         }
 

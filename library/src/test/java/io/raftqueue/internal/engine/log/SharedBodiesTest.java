@@ -21,7 +21,6 @@ import io.raftqueue.internal.model.command.Subscriber;
 import io.raftqueue.internal.model.command.Subscriptions;
 import io.raftqueue.simulation.Threads;
 import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.EnumSet;
@@ -202,15 +201,11 @@ class SharedBodiesTest {
         Node node = new Node().subscribe("all", 2).subscribe("rare", 2).publish(30, 1_000);
         node.apply(new Command.Take("all0", 100), new Command.Take("rare1", 3));
         node.snapshot();
-        var bytes = new ByteArrayOutputStream();
+
         var origin = new BackupOrigin(1_790_000_000_000L, new ClockCheckpoint(1, 700, 0, true));
-        try (OutgoingBackup backup = OutgoingBackup.begin(node.log, origin)) {
-            for (byte[] chunk = backup.next(); chunk.length > 0; chunk = backup.next()) {
-                bytes.write(chunk);
-            }
-        }
+
         var empty = new Node();
-        BackupReader.restore(new ByteArrayInputStream(bytes.toByteArray()), empty.log);
+        BackupReader.restore(new ByteArrayInputStream(LogFixture.backup(node.log, origin)), empty.log);
         Node restored = empty.restarted();
         assertThat(restored.state.allStats()).isEqualTo(node.state.allStats());
         restored.publish(3, 1_000).checkBodies("restored");

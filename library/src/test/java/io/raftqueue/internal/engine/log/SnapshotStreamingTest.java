@@ -7,7 +7,6 @@ import io.raftqueue.internal.base.wire.WireWriter;
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk.Fault;
 import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -205,13 +204,7 @@ class SnapshotStreamingTest {
     @Test
     void backupWithADamagedStateIsRejectedAndLeavesNothing() {
         publish(log, numbered(BYTES));
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        try (OutgoingBackup backup = OutgoingBackup.begin(log, new BackupOrigin(1, null))) {
-            for (byte[] chunk = backup.next(); chunk.length > 0; chunk = backup.next()) {
-                bytes.writeBytes(chunk);
-            }
-        }
-        byte[] damaged = bytes.toByteArray();
+        byte[] damaged = LogFixture.backup(log, new BackupOrigin(1, null));
         damaged[BYTES / 2] ^= 1;
         SimulatedDisk other = new SimulatedDisk();
         SegmentedLog empty = LogFixture.open(other).log;

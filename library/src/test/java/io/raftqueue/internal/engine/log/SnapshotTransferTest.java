@@ -1,5 +1,7 @@
 package io.raftqueue.internal.engine.log;
 
+import static io.raftqueue.internal.engine.log.LogFixture.install;
+import static io.raftqueue.internal.engine.log.LogFixture.transfer;
 import static io.raftqueue.internal.engine.log.LogQueueModel.openLog;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -33,25 +35,8 @@ class SnapshotTransferTest {
         return scenario;
     }
 
-    /** Returns whether the receiver has reported a full disk. */
-    private static boolean transfer(SegmentedLog from, IncomingSnapshot to, int chunkBytes) {
-        boolean full = false;
-        try (OutgoingSnapshot source = from.openSnapshotSource(snapshot -> List.of())) {
-            while (!to.complete()) {
-                byte[] chunk = source.read(to.offset(), chunkBytes);
-                assertThat(chunk).isNotEmpty();
-                to.write(to.offset(), chunk);
-                full |= to.isDiskFull();
-            }
-            assertThat(source.read(to.offset(), 10)).isEmpty();
-        }
-        return full;
-    }
-
     private static void assertSameState(LogQueueModel follower, LogQueueModel leader, String scenario) {
-        assertThat(Arrays.equals(LogQueueModel.encode(follower.queues), LogQueueModel.encode(leader.queues)))
-                .as(scenario)
-                .isTrue();
+        assertThat(LogQueueModel.encode(follower.queues)).as(scenario).isEqualTo(LogQueueModel.encode(leader.queues));
         follower.checkBodies(scenario);
     }
 
@@ -61,9 +46,7 @@ class SnapshotTransferTest {
         for (int chunkBytes : new int[] {1, 7, 1000, 1 << 20}) {
             SimulatedDisk disk = new SimulatedDisk();
             LogFixture f = openLog(disk);
-            IncomingSnapshot receiver = f.log.receiveSnapshot();
-            transfer(leader.log, receiver, chunkBytes);
-            StoredSnapshot snapshot = receiver.install();
+            StoredSnapshot snapshot = install(leader.log, f.log, chunkBytes);
             assertThat(snapshot.index()).isEqualTo(leader.applied);
             assertThat(snapshot.configuration()).containsExactly(9);
             assertThat(f.log.lastIndex()).isEqualTo(leader.applied);
@@ -146,9 +129,7 @@ class SnapshotTransferTest {
         f.log.append(LogFixture.entries(1, 3, 1, 100));
         disk.faultIn(1, SimulatedDisk.Fault.NO_SPACE);
         assertThatThrownBy(f.log::sync).isInstanceOf(NoSpaceException.class);
-        IncomingSnapshot receiver = f.log.receiveSnapshot();
-        transfer(leader.log, receiver, 1 << 20);
-        receiver.install();
+        install(leader.log, f.log, 1 << 20);
         f.log.sync();
 
         assertThat(f.log.hasSpaceFor(100)).isTrue();
@@ -162,9 +143,7 @@ class SnapshotTransferTest {
         leader.send(1, 2, 6_000_000);
         leader.snapshot();
         LogFixture f = openLog(new SimulatedDisk());
-        IncomingSnapshot receiver = f.log.receiveSnapshot();
-        transfer(leader.log, receiver, 512 << 10);
-        receiver.install();
+        install(leader.log, f.log, 512 << 10);
         assertSameState(new LogQueueModel(f.log), leader, "large");
     }
 
@@ -278,9 +257,7 @@ class SnapshotTransferTest {
         }
         old.snapshot();
         old.send(7, 1, 10);
-        IncomingSnapshot receiver = f.log.receiveSnapshot();
-        transfer(leader.log, receiver, 4096);
-        receiver.install();
+        install(leader.log, f.log, 4096);
         assertSameState(new LogQueueModel(f.log), leader, "installed over an old log");
         assertThat(f.log.term()).isEqualTo(9);
         assertThat(f.log.votedFor()).isEqualTo(candidate);
@@ -291,9 +268,7 @@ class SnapshotTransferTest {
     @Test
     void snapshotAlreadyInLogIsNotInstalled() {
         LogQueueModel leader = leader();
-        IncomingSnapshot receiver = leader.log.receiveSnapshot();
-        transfer(leader.log, receiver, 4096);
-        assertThat(receiver.install()).isNull();
+        assertThat(install(leader.log, leader.log, 4096)).isNull();
         leader.checkBodies("untouched");
     }
 
@@ -335,9 +310,7 @@ class SnapshotTransferTest {
             disk.faultIn(n, Fault.POWER_CUT);
             boolean finished = false;
             try {
-                IncomingSnapshot receiver = f.log.receiveSnapshot();
-                transfer(leader.log, receiver, 4096);
-                receiver.install();
+                install(leader.log, f.log, 4096);
                 finished = true;
             } catch (SimulatedDisk.PowerCut stopped) {
                 assertThat(stopped).hasMessageContaining("operation");

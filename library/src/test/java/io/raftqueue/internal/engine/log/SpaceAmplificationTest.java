@@ -10,6 +10,8 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * The log's disk usage is proportional to the backlog for any workload. All sizes are scaled to 1/256: segments of 64
@@ -41,31 +43,16 @@ class SpaceAmplificationTest {
         }
     }
 
-    @Test
-    void anEmptyQueueDoesNotFillTheDisk() {
-        SimulatedDisk disk = new SimulatedDisk().capacity(20 << 20);
-        LogQueueModel model =
-                open(disk, LogOptions.defaults().withSegmentBytes(SEGMENT).withWatermark(1 << 20, 0.05));
-        for (int i = 0; i < 200; i++) {
-            for (int batch = 0; batch < 10; batch++) {
-                model.send(1, 1, 60 << 10);
-                model.take(1, 1);
-            }
-            model.snapshot();
-            model.log.reclaim();
-            assertThat(model.log.disk().belowWatermark())
-                    .as("sends are rejected")
-                    .isFalse();
-        }
-    }
+    /** Sizes are in segments. On the small disk, taken messages must be reclaimed immediately. */
+    @ParameterizedTest
+    @CsvSource({"320, 16, 0.05, 200, 10", "20, 2, 0.5, 50, 7"})
+    void anEmptyQueueDoesNotFillTheDisk(long capacity, long watermark, double fraction, int rounds, int batches) {
+        SimulatedDisk disk = new SimulatedDisk().capacity(capacity * SEGMENT);
+        LogQueueModel model = open(
+                disk, LogOptions.defaults().withSegmentBytes(SEGMENT).withWatermark(watermark * SEGMENT, fraction));
 
-    @Test
-    void takenMessagesAreReclaimedImmediatelyWhenSpaceIsLow() {
-        SimulatedDisk disk = new SimulatedDisk().capacity(20 * SEGMENT);
-        LogQueueModel model =
-                open(disk, LogOptions.defaults().withSegmentBytes(SEGMENT).withWatermark(2 * SEGMENT, 0.5));
-        for (int i = 0; i < 50; i++) {
-            for (int batch = 0; batch < 7; batch++) {
+        for (int i = 0; i < rounds; i++) {
+            for (int batch = 0; batch < batches; batch++) {
                 model.send(1, 1, 60 << 10);
                 model.take(1, 1);
             }
@@ -170,25 +157,6 @@ class SpaceAmplificationTest {
         reclaim(model, 100);
         assertThat(model.waiting()).isEqualTo(2_500);
         assertThat(model.log.sizeInBytes()).isLessThan(8 * SEGMENT);
-    }
-
-    /** The large messages of a backlog are taken long after each file was found too full to compact. */
-    @Test
-    void fileIsReexaminedAfterItsMessagesAreTaken() {
-        LogQueueModel model = open(new SimulatedDisk(), OPTIONS);
-        for (int i = 0; i < 400; i++) {
-            model.send(1, 1, 4 << 10);
-            model.sendEntries(9, 2, 1, 20);
-        }
-        model.snapshot();
-        reclaim(model, 50);
-        assertThat(model.log.sizeInBytes()).isGreaterThan(24 * SEGMENT);
-
-        model.take(1, 400);
-        reclaim(model, 200);
-        assertThat(model.waiting()).isEqualTo(3_600);
-        assertThat(model.log.sizeInBytes()).isLessThan(8 * SEGMENT);
-        model.checkBodies("compacted");
     }
 
     /** Steady traffic, with an occasional small message for a queue that is rarely consumed. */

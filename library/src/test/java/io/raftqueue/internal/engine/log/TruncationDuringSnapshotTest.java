@@ -16,12 +16,6 @@ class TruncationDuringSnapshotTest {
     private final LogFixture f = LogQueueModel.openLog(slow);
     private final LogQueueModel model = new LogQueueModel(f.log);
 
-    private int segments() {
-        return (int) disk.list().stream()
-                .filter(name -> name.startsWith("log-") && name.endsWith(".seg"))
-                .count();
-    }
-
     private void appendUncommitted(int entries) {
         long first = f.log.lastIndex() + 1;
         f.log.append(LogFixture.entries(first, first + entries - 1, 1, 500));
@@ -29,7 +23,7 @@ class TruncationDuringSnapshotTest {
 
     private void assertSurvivesPowerCut() {
         f.log.sync();
-        try (LogFixture after = LogFixture.open(disk.crash(n -> false), LogFixture.SMALL, LogQueueModel.BODIES)) {
+        try (LogFixture after = LogQueueModel.openLog(disk.crash(n -> false))) {
             assertThat(after.log.lastIndex()).isEqualTo(f.log.lastIndex());
             LogQueueModel found = new LogQueueModel(after.log);
             assertThat(LogQueueModel.encode(found.queues)).isEqualTo(LogQueueModel.encode(model.queues));
@@ -40,7 +34,7 @@ class TruncationDuringSnapshotTest {
     /** The truncation makes a full segment the active one again, so it must not get a summary. */
     @Test
     void entriesAppendedAfterTruncationAreNotOmittedFromSummary() {
-        while (segments() < 4) {
+        while (disk.list("log-", ".seg").size() < 4) {
             model.send(1, 1, 300);
         }
         SnapshotDraft draft = model.draft();

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.queue;
 
+import static io.raftqueue.internal.engine.queue.TestCommands.applyNext;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
@@ -32,23 +33,6 @@ class BacklogTest {
 
     @Test
     @Tag("slow")
-    void tenMillionWaitingMessagesFitInAFewKilobytes() {
-        QueueState state = new QueueState();
-        MessageBody message = message(100, 1_700_000_000_000L);
-        Command thousand = new Command.SendAll("orders", Collections.nCopies(1_000, message));
-        List<Command> commands = Collections.nCopies(10, thousand);
-        for (int serial = 1; serial <= TEN_MILLION / 10_000; serial++) {
-            state.apply(serial, serial, new CommandBatch(new UUID(0, 1), 1, serial, commands), Changes.NONE);
-        }
-
-        assertThat(state.stats("orders").depth()).isEqualTo(TEN_MILLION);
-        assertThat(state.stats("orders").bytes()).isEqualTo(100L * TEN_MILLION);
-        assertThat(state.snapshot().length).isLessThan(EIGHT_KILOBYTES);
-        assertThat(QueueState.restore(state.snapshot()).hash()).isEqualTo(state.hash());
-    }
-
-    @Test
-    @Tag("slow")
     void mixedSizesAndTimesFitInAFewKilobytes() {
         QueueState state = new QueueState();
         Random random = new Random(42);
@@ -66,8 +50,10 @@ class BacklogTest {
             state.apply(serial, serial, new CommandBatch(new UUID(0, 1), 1, serial, commands), Changes.NONE);
         }
 
+        assertThat(state.stats("orders").depth()).isEqualTo(TEN_MILLION);
         assertThat(state.stats("orders").bytes()).isEqualTo(bytes);
         assertThat(state.snapshot().length).isLessThan(EIGHT_KILOBYTES);
+        assertThat(QueueState.restore(state.snapshot()).hash()).isEqualTo(state.hash());
     }
 
     @Test
@@ -302,8 +288,7 @@ class BacklogTest {
     }
 
     private static void apply(QueueState state, Command command) {
-        long next = state.appliedIndex() + 1;
-        state.apply(next, next, new CommandBatch(new UUID(0, 1), 1, next, List.of(command)), Changes.NONE);
+        applyNext(state, state.appliedIndex() + 1, command);
     }
 
     private static MessageBody message(int size, long sentAt) {

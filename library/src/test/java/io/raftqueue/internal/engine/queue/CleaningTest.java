@@ -11,7 +11,6 @@ import io.raftqueue.internal.model.command.DeliveryCommand.Delivery;
 import io.raftqueue.internal.model.command.MessageBody;
 import io.raftqueue.internal.model.command.Result;
 import io.raftqueue.internal.model.command.Rewrite;
-import io.raftqueue.internal.model.command.Rewritten;
 import io.raftqueue.internal.model.command.SendingCommand.OutgoingMessage;
 import io.raftqueue.internal.model.command.StoredMessage;
 import io.raftqueue.internal.model.command.StoredState;
@@ -56,13 +55,7 @@ class CleaningTest {
     }
 
     private Rewrite rewrite(String queue, List<StoredMessage> bodies) {
-        return new Rewrite(
-                queue,
-                node.uid(queue),
-                bodies.stream()
-                        .map(each -> new Rewritten(
-                                each.id(), each.bodyQueue(), each.body(), node.read(each.bodyQueue(), each.body())))
-                        .toList());
+        return new Rewrite(queue, node.uid(queue), node.copies(bodies));
     }
 
     private void clean(int limit) {

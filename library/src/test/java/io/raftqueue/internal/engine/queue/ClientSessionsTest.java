@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.queue;
 
+import static io.raftqueue.internal.engine.queue.TestCommands.applyNext;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -7,7 +8,6 @@ import io.raftqueue.internal.base.wire.MalformedBytesException;
 import io.raftqueue.internal.base.wire.WireWriter;
 import io.raftqueue.internal.model.command.ClientCommand;
 import io.raftqueue.internal.model.command.Command;
-import io.raftqueue.internal.model.command.CommandBatch;
 import io.raftqueue.internal.model.command.CommandCodec;
 import io.raftqueue.internal.model.command.CommandTag;
 import io.raftqueue.internal.model.command.MessageBody;
@@ -26,7 +26,6 @@ class ClientSessionsTest {
     private static final UUID NODE = new UUID(1, 1);
 
     private final QueueState state = new QueueState();
-    private long index;
 
     @Test
     void leastRecentlyUsedSessionIsEvicted() {
@@ -51,13 +50,13 @@ class ClientSessionsTest {
                 .toList();
         long sessions = ClientSessions.MAX_WEIGHT / keysPerSend + 1L;
         for (long session = 1; session <= sessions; session++) {
-            assertThat(apply(new ClientCommand(session, 1, 0, new SendingCommand.SendEach("q", keyed))))
+            assertThat(applyNext(state, 1, new ClientCommand(session, 1, 0, new SendingCommand.SendEach("q", keyed))))
                     .isInstanceOf(Result.SentEach.class);
         }
 
         assertThat(send(1, 1, 0)).isEqualTo(new Result.Refused(Result.Refusal.REQUEST_OVER));
         assertThat(send(1, 1, 1)).isInstanceOf(Result.Sent.class);
-        assertThat(apply(new ClientCommand(sessions, 1, 0, new Command.Purge("q"))))
+        assertThat(applyNext(state, 1, new ClientCommand(sessions, 1, 0, new Command.Purge("q"))))
                 .isInstanceOf(Result.SentEach.class);
         assertThat(QueueState.restore(state.snapshot()).hash()).isEqualTo(state.hash());
     }
@@ -75,14 +74,7 @@ class ClientSessionsTest {
     }
 
     private Result send(long session, long request, int position) {
-        return apply(new ClientCommand(session, request, position, new Command.Send("q", message(null))));
-    }
-
-    private Result apply(Command command) {
-        index++;
-        BatchResult outcome =
-                state.apply(index, index, new CommandBatch(NODE, 1, index, List.of(command)), Changes.NONE);
-        return ((BatchResult.Applied) outcome).results().get(0);
+        return applyNext(state, 1, new ClientCommand(session, request, position, new Command.Send("q", message(null))));
     }
 
     private static MessageBody message(String key) {

@@ -3,6 +3,7 @@ package io.raftqueue.internal.engine.queue;
 import static io.raftqueue.internal.engine.queue.StateWithLog.body;
 import static io.raftqueue.internal.engine.queue.StateWithLog.inGroup;
 import static io.raftqueue.internal.engine.queue.StateWithLog.outgoing;
+import static io.raftqueue.internal.engine.queue.TestCommands.deliveries;
 import static io.raftqueue.internal.model.command.Subscriptions.subscribe;
 import static io.raftqueue.internal.model.command.Subscriptions.subscriber;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -122,7 +123,7 @@ class CommandWorkTest {
         }
 
         List<Delivery> leased() {
-            List<Delivery> all = StateWithLog.deliveries(node.apply(pipelinedLease()));
+            List<Delivery> all = deliveries(node.apply(pipelinedLease()));
             assertThat(all).hasSize(size);
             return all;
         }
@@ -154,17 +155,11 @@ class CommandWorkTest {
         }
 
         List<Rewritten> copies() {
-            return node.messages("q").stream()
-                    .map(each -> new Rewritten(
-                            each.id(), each.bodyQueue(), each.body(), node.read(each.bodyQueue(), each.body())))
-                    .toList();
+            return node.copies(node.messages("q"));
         }
 
         Command move() {
-            DeadLetterMoves.Candidates found = node.state.findMovableDeadLetters("", size);
-            return found.command(found.messages().stream()
-                    .map(each -> found.prepare(each, node.read(each.bodyQueue(), each.body()), null))
-                    .toList());
+            return node.nextMove(size);
         }
 
         StartRedrive redrive() {

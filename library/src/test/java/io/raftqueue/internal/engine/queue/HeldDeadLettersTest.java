@@ -1,15 +1,15 @@
 package io.raftqueue.internal.engine.queue;
 
+import static io.raftqueue.internal.engine.queue.TestCommands.applyNext;
+import static io.raftqueue.internal.engine.queue.TestCommands.deadLetterQueue;
+import static io.raftqueue.internal.engine.queue.TestCommands.nackOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.base.text.ReservedHeaders;
 import io.raftqueue.internal.model.command.CancelRedrive;
 import io.raftqueue.internal.model.command.Command;
-import io.raftqueue.internal.model.command.CommandBatch;
 import io.raftqueue.internal.model.command.CommandCodec;
-import io.raftqueue.internal.model.command.ConfigureOptions;
 import io.raftqueue.internal.model.command.DeliveryCommand;
-import io.raftqueue.internal.model.command.DeliveryCommand.Delivery;
 import io.raftqueue.internal.model.command.DeliveryCommand.NackType;
 import io.raftqueue.internal.model.command.MessageBody;
 import io.raftqueue.internal.model.command.MoveDeadLetters;
@@ -23,8 +23,6 @@ import io.raftqueue.internal.model.command.StartRedrive;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import java.util.Set;
-import java.util.UUID;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -119,10 +117,7 @@ class HeldDeadLettersTest {
 
     private void setTarget(String target, long maxBytes) {
         apply(new Command.Configure(target, Map.of(Setting.MAX_BYTES, maxBytes)));
-        apply(new Command.Configure(
-                "q",
-                Map.of(),
-                new ConfigureOptions(ConfigureOptions.Precondition.NONE, target, Map.of(), Set.of(), 0)));
+        apply(deadLetterQueue("q", target));
     }
 
     private void startRedrive(long id) {
@@ -140,16 +135,11 @@ class HeldDeadLettersTest {
 
     private void rejectNext() {
         if (apply(new DeliveryCommand.Lease("q", 1, 0, 0, 7)) instanceof Result.Leased leased && leased.count() > 0) {
-            List<Delivery> delivery = List.of(new Delivery(leased.firstId(), leased.entry()));
-            apply(new DeliveryCommand.Nack("q", leased.queueUid(), delivery, NackType.REJECT, 0, body(1, "")));
+            apply(nackOf("q", leased, NackType.REJECT, 0, body(1, "")));
         }
     }
 
     private Result apply(Command command) {
-        long index = state.appliedIndex() + 1;
-        var batch = new CommandBatch(level, new UUID(1, 1), 1, index, List.of(command));
-        return ((BatchResult.Applied) state.apply(index, 0, batch, new Changes() {}))
-                .results()
-                .get(0);
+        return applyNext(state, 0, command, level, Changes.NONE);
     }
 }

@@ -1,12 +1,12 @@
 package io.raftqueue.internal.engine.queue;
 
+import static io.raftqueue.internal.engine.queue.TestCommands.applyNext;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import io.raftqueue.internal.base.wire.WireReader;
 import io.raftqueue.internal.base.wire.WireWriter;
 import io.raftqueue.internal.model.command.Command;
-import io.raftqueue.internal.model.command.CommandBatch;
 import io.raftqueue.internal.model.command.CommandCodec;
 import io.raftqueue.internal.model.command.DeliveryCommand;
 import io.raftqueue.internal.model.command.MessageBody;
@@ -79,17 +79,14 @@ class IdempotencyKeyCapacityTest {
     @Tag("campaign")
     void onlyNewKeysAreRejectedAtCapacity() {
         QueueState state = new QueueState();
-        long index = 1;
-        for (int from = 0; from < OLD_LIMIT; from += 10_000) {
-            assertThat(send(state, index++, 0, from, 10_000)).isInstanceOf(Result.SentEach.class);
-        }
 
-        assertThat(send(state, index++, 599_999, OLD_LIMIT, 1))
-                .isEqualTo(new Result.Refused(Result.Refusal.TOO_MANY_KEYS));
-        assertThat(send(state, index++, 599_999, 7, 1)).isEqualTo(new Result.SentEach(List.of(8L)));
-        assertThat(send(state, index++, 599_999, -1, 1)).isEqualTo(new Result.SentEach(List.of(OLD_LIMIT + 1L)));
-        assertThat(send(state, index++, 600_000, OLD_LIMIT, 1)).isEqualTo(new Result.SentEach(List.of(OLD_LIMIT + 2L)));
-        assertThat(send(state, index, 600_000, 7, 1))
+        fillToOldLimit(state);
+
+        assertThat(send(state, 599_999, OLD_LIMIT, 1)).isEqualTo(new Result.Refused(Result.Refusal.TOO_MANY_KEYS));
+        assertThat(send(state, 599_999, 7, 1)).isEqualTo(new Result.SentEach(List.of(8L)));
+        assertThat(send(state, 599_999, -1, 1)).isEqualTo(new Result.SentEach(List.of(OLD_LIMIT + 1L)));
+        assertThat(send(state, 600_000, OLD_LIMIT, 1)).isEqualTo(new Result.SentEach(List.of(OLD_LIMIT + 2L)));
+        assertThat(send(state, 600_000, 7, 1))
                 .as("its window has expired")
                 .isEqualTo(new Result.SentEach(List.of(OLD_LIMIT + 3L)));
     }
@@ -99,22 +96,20 @@ class IdempotencyKeyCapacityTest {
     @Tag("campaign")
     void deletingAQueueOrShorteningItsWindowFreesCapacity() {
         QueueState state = new QueueState();
-        long index = 1;
-        configure(state, index++, "orders", 604_800_000);
-        for (int from = 0; from < OLD_LIMIT; from += 10_000) {
-            assertThat(send(state, index++, 0, from, 10_000)).isInstanceOf(Result.SentEach.class);
-        }
+
+        configure(state, "orders", 604_800_000);
+        fillToOldLimit(state);
         var full = new Result.Refused(Result.Refusal.TOO_MANY_KEYS);
-        assertThat(send(state, index++, 1_000, OLD_LIMIT, 1)).isEqualTo(full);
+        assertThat(send(state, 1_000, OLD_LIMIT, 1)).isEqualTo(full);
 
         QueueState deleted = QueueState.restore(state.snapshot());
-        apply(deleted, index, 1_000, new Command.DeleteQueue("orders"));
-        assertThat(send(deleted, index + 1, 1_000, 0, 10_000)).isInstanceOf(Result.SentEach.class);
+        apply(deleted, 1_000, new Command.DeleteQueue("orders"));
+        assertThat(send(deleted, 1_000, 0, 10_000)).isInstanceOf(Result.SentEach.class);
         assertThat(deleted.heapUsage().ofQueues()).as("the heap of 10,000 keys").isLessThan(1_000_000);
 
-        configure(state, index++, "orders", 1_000);
-        assertThat(send(state, index++, "mails", 1_000, 0, 10_000)).isInstanceOf(Result.SentEach.class);
-        assertThat(send(state, index, 1_000, 7, 1))
+        configure(state, "orders", 1_000);
+        assertThat(send(state, "mails", 1_000, 0, 10_000)).isInstanceOf(Result.SentEach.class);
+        assertThat(send(state, 1_000, 7, 1))
                 .as("an existing key expires with the shorter window")
                 .isEqualTo(new Result.SentEach(List.of(OLD_LIMIT + 1L)));
     }
@@ -123,18 +118,16 @@ class IdempotencyKeyCapacityTest {
     @Tag("campaign")
     void queueThatFillsTheKeysLeavesAReserveToOthers() {
         QueueState state = new QueueState();
-        long index = 1;
-        for (int from = 0; from < OLD_LIMIT; from += 10_000) {
-            send(state, index++, 0, from, 10_000);
-        }
+
+        fillToOldLimit(state);
         var full = new Result.Refused(Result.Refusal.TOO_MANY_KEYS);
-        assertThat(send(state, index++, 0, OLD_LIMIT, 1)).isEqualTo(full);
+        assertThat(send(state, 0, OLD_LIMIT, 1)).isEqualTo(full);
 
         for (int from = 0; from < 160_000; from += 10_000) {
-            assertThat(send(state, index++, "mails", 0, from, 10_000)).isInstanceOf(Result.SentEach.class);
+            assertThat(send(state, "mails", 0, from, 10_000)).isInstanceOf(Result.SentEach.class);
         }
-        assertThat(send(state, index++, "mails", 0, 160_000, 1)).isEqualTo(full);
-        assertThat(send(state, index, "invoices", 0, 0, 10_000)).isInstanceOf(Result.SentEach.class);
+        assertThat(send(state, "mails", 0, 160_000, 1)).isEqualTo(full);
+        assertThat(send(state, "invoices", 0, 0, 10_000)).isInstanceOf(Result.SentEach.class);
         assertThat(QueueState.restore(state.snapshot()).hash()).isEqualTo(state.hash());
     }
 
@@ -142,22 +135,18 @@ class IdempotencyKeyCapacityTest {
     @Tag("campaign")
     void level9AcceptsMoreKeysAndKeepsThemInSnapshots() {
         QueueState state = new QueueState();
-        long index = 1;
-        int from = 0;
-        for (; from < OLD_LIMIT; from += 10_000) {
-            send(state, index++, 0, from, 10_000);
-        }
-        assertThat(send(state, index++, 0, from, 1)).isEqualTo(new Result.Refused(Result.Refusal.TOO_MANY_KEYS));
 
-        var upgrade = new CommandBatch(new UUID(1, 1), 1, index, List.of(new DeliveryCommand.PassTime("orders")));
-        state.apply(index++, 0, upgrade, Changes.NONE);
+        int from = fillToOldLimit(state);
+        assertThat(send(state, 0, from, 1)).isEqualTo(new Result.Refused(Result.Refusal.TOO_MANY_KEYS));
+
+        applyNext(state, 0, new DeliveryCommand.PassTime("orders"));
         for (; from <= OLD_LIMIT + IdempotencyKeys.RESERVE; from += 10_000) {
-            assertThat(send(state, index++, 0, from, 10_000)).isInstanceOf(Result.SentEach.class);
+            assertThat(send(state, 0, from, 10_000)).isInstanceOf(Result.SentEach.class);
         }
 
         QueueState restored = QueueState.restore(state.snapshot());
-        assertThat(send(restored, index++, 599_999, 7, 1)).isEqualTo(new Result.SentEach(List.of(8L)));
-        assertThat(send(restored, index, 599_999, from - 1, 1)).isEqualTo(new Result.SentEach(List.of((long) from)));
+        assertThat(send(restored, 599_999, 7, 1)).isEqualTo(new Result.SentEach(List.of(8L)));
+        assertThat(send(restored, 599_999, from - 1, 1)).isEqualTo(new Result.SentEach(List.of((long) from)));
     }
 
     /** Keys are untrusted input, and an attacker can search for keys whose hashes share a prefix. */
@@ -177,9 +166,9 @@ class IdempotencyKeyCapacityTest {
     @Test
     void expiredKeysAreEvictedWithoutNewKeys() {
         QueueState state = new QueueState();
-        send(state, 1, 0, 0, 3_000);
-        for (long index = 2; index < 5; index++) {
-            send(state, index, 600_000, -1, 1);
+        send(state, 0, 0, 3_000);
+        for (int i = 0; i < 3; i++) {
+            send(state, 600_000, -1, 1);
         }
         assertThat(state.snapshot().length).as("snapshot size").isLessThan(10_000);
     }
@@ -187,30 +176,35 @@ class IdempotencyKeyCapacityTest {
     /**
      * @param from the number of the first key; -1 for no key
      */
-    private static Result send(QueueState state, long index, long time, int from, int count) {
-        return send(state, index, "orders", time, from, count);
+    private static Result send(QueueState state, long time, int from, int count) {
+        return send(state, "orders", time, from, count);
     }
 
-    private static Result send(QueueState state, long index, String queue, long time, int from, int count) {
+    private static Result send(QueueState state, String queue, long time, int from, int count) {
         List<SendingCommand.OutgoingMessage> all = new ArrayList<>(count);
         for (int i = from; i < from + count; i++) {
             String key = i < 0 ? null : "key " + i;
             all.add(new SendingCommand.OutgoingMessage(
                     new MessageBody(new byte[0], "text/plain", Map.of(), 0, key), -1, -1));
         }
-        return apply(state, index, time, new SendingCommand.SendEach(queue, all));
+        return apply(state, time, new SendingCommand.SendEach(queue, all));
     }
 
-    private static void configure(QueueState state, long index, String queue, long window) {
-        apply(state, index, 0, new Command.Configure(queue, Map.of(Setting.DEDUPLICATION_WINDOW, window)));
+    private static void configure(QueueState state, String queue, long window) {
+        apply(state, 0, new Command.Configure(queue, Map.of(Setting.DEDUPLICATION_WINDOW, window)));
     }
 
-    private static Result apply(QueueState state, long index, long time, Command command) {
-        var batch = new CommandBatch(
-                Math.max(CommandCodec.LEVEL_8, state.level()), new UUID(1, 1), 1, index, List.of(command));
-        return ((BatchResult.Applied) state.apply(index, time, batch, Changes.NONE))
-                .results()
-                .get(0);
+    private static Result apply(QueueState state, long time, Command command) {
+        return applyNext(state, time, command, Math.max(CommandCodec.LEVEL_8, state.level()), Changes.NONE);
+    }
+
+    /** Returns the number of the next key. */
+    private static int fillToOldLimit(QueueState state) {
+        int from = 0;
+        for (; from < OLD_LIMIT; from += 10_000) {
+            assertThat(send(state, 0, from, 10_000)).isInstanceOf(Result.SentEach.class);
+        }
+        return from;
     }
 
     /**

@@ -1,10 +1,12 @@
 package io.raftqueue.internal.engine.queue;
 
+import static io.raftqueue.internal.engine.queue.TestCommands.applyNext;
+import static io.raftqueue.internal.engine.queue.TestCommands.deadLetterQueue;
+import static io.raftqueue.internal.engine.queue.TestCommands.nackOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.base.text.ReservedHeaders;
 import io.raftqueue.internal.model.command.Command;
-import io.raftqueue.internal.model.command.CommandBatch;
 import io.raftqueue.internal.model.command.CommandCodec;
 import io.raftqueue.internal.model.command.ConfigureOptions;
 import io.raftqueue.internal.model.command.DeliveryCommand;
@@ -25,10 +27,8 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.UUID;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -81,7 +81,7 @@ class LargeBacklogTest {
         for (int i = 0; i < COUNT / 1_000 && List.of("retry", "dead").contains(kind); i++) {
             Result.Leased leased = lease("big", 1_000);
             NackType type = kind.equals("dead") ? NackType.REJECT : NackType.RETRY;
-            apply(new DeliveryCommand.Nack("big", leased.queueUid(), deliveries(leased), type, HOUR, PLAIN));
+            apply(nackOf("big", leased, type, HOUR, PLAIN));
         }
     }
 
@@ -232,10 +232,7 @@ class LargeBacklogTest {
     /** Message 1 stays leased. Dead letter 2 is too large to move, and all others but the last are of its group. */
     private Result.Leased holdBackGroup() {
         apply(new Command.Configure("dead", Map.of(Setting.MAX_BYTES, 1_000L)));
-        apply(new Command.Configure(
-                "big",
-                Map.of(),
-                new ConfigureOptions(ConfigureOptions.Precondition.NONE, "dead", Map.of(), Set.of(), 0)));
+        apply(deadLetterQueue("big", "dead"));
         apply(new Command.Send("big", PLAIN));
         Result.Leased earlier = lease("big", 1);
         var large = new MessageBody(new byte[1_001], "text/plain", Map.of(ReservedHeaders.GROUP, "g"), 0, null);
@@ -247,7 +244,7 @@ class LargeBacklogTest {
     }
 
     private void reject(Result.Leased leased) {
-        apply(new DeliveryCommand.Nack("big", leased.queueUid(), deliveries(leased), NackType.REJECT, 0, PLAIN));
+        apply(nackOf("big", leased, NackType.REJECT, 0, PLAIN));
     }
 
     /** Searches several times, as the leader does, because one search reads only a part of a long backlog. */
@@ -314,23 +311,14 @@ class LargeBacklogTest {
         return (Result.Leased) apply(new DeliveryCommand.Lease(queue, count, 0, 0, 7));
     }
 
-    private static List<Delivery> deliveries(Result.Leased leased) {
-        return LongStream.range(leased.firstId(), leased.firstId() + leased.count())
-                .mapToObj(id -> new Delivery(id, leased.entry()))
-                .toList();
-    }
-
     private Result apply(Command command) {
-        long index = state.appliedIndex() + 1;
-        var batch = new CommandBatch(level, new UUID(1, 1), 1, index, List.of(command));
+
         Changes changes = new Changes() {
             @Override
             public void removed(long bodyQueue, long firstBody, long count) {
                 released += count;
             }
         };
-        return ((BatchResult.Applied) state.apply(index, time, batch, changes))
-                .results()
-                .get(0);
+        return applyNext(state, time, command, level, changes);
     }
 }

@@ -2,13 +2,12 @@ package io.raftqueue.internal.engine.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.sun.management.ThreadMXBean;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.CommandBatch;
 import io.raftqueue.internal.model.command.CommandCodec;
 import io.raftqueue.internal.model.command.MessageBody;
 import io.raftqueue.internal.model.command.ReplicatedQueueStats;
-import java.lang.management.ManagementFactory;
+import io.raftqueue.simulation.Threads;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -49,14 +48,12 @@ class LargeMessageTest {
 
     @Test
     void applyingCopiesNoPayload() {
-        var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+
         new QueueState().apply(1, 1, CommandCodec.decode(batch), Changes.NONE); // loads the classes
         var state = new QueueState();
 
-        long before = threads.getCurrentThreadAllocatedBytes();
-        state.apply(1, 1, CommandCodec.decode(batch), Changes.NONE);
-
-        assertThat(threads.getCurrentThreadAllocatedBytes() - before).isLessThan(SIZE / 2);
+        assertThat(Threads.allocatedBy(() -> state.apply(1, 1, CommandCodec.decode(batch), Changes.NONE)))
+                .isLessThan(SIZE / 2);
         assertThat(state.allStats()).extracting(ReplicatedQueueStats::bytes).containsExactly((long) SIZE, (long) SIZE);
     }
 }

@@ -1,16 +1,21 @@
 package io.raftqueue.internal.engine.queue;
 
+import static io.raftqueue.internal.engine.queue.TestCommands.ackOf;
+import static io.raftqueue.internal.engine.queue.TestCommands.applyNext;
+import static io.raftqueue.internal.engine.queue.TestCommands.deliveries;
+import static io.raftqueue.internal.engine.queue.TestCommands.nackOf;
+import static io.raftqueue.internal.engine.queue.TestCommands.sendCopies;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.base.text.ReservedHeaders;
 import io.raftqueue.internal.model.command.Command;
-import io.raftqueue.internal.model.command.CommandBatch;
 import io.raftqueue.internal.model.command.CommandCodec;
 import io.raftqueue.internal.model.command.DeliveryCommand;
 import io.raftqueue.internal.model.command.MessageBody;
 import io.raftqueue.internal.model.command.ReplicatedQueueStats;
 import io.raftqueue.internal.model.command.Result;
 import io.raftqueue.internal.model.command.SendingCommand;
+import io.raftqueue.internal.model.command.SendingCommand.OutgoingMessage;
 import io.raftqueue.internal.model.command.Setting;
 import io.raftqueue.internal.model.command.StoredState;
 import java.lang.management.ManagementFactory;
@@ -24,7 +29,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
@@ -35,12 +39,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Delivery rules that only show at scale. The scripts cover the others. */
 @Tag("slow")
 class ManyDeliveriesTest {
+    private static final MessageBody BODY = new MessageBody(new byte[1], "text/plain", Map.of(), 0, null);
+    private static final MessageBody GROUPED = BODY.withHeaders(Map.of(ReservedHeaders.GROUP, "g"));
+
     private final QueueState state = new QueueState();
     private long time;
     private int level = CommandCodec.LEVEL;
-
-    /** The serial of the last batch, for tests that do not number their own. */
-    private int serial;
 
     /** Eight messages are in flight; each step acknowledges the oldest and leases the next. */
     @Test
@@ -51,13 +55,12 @@ class ManyDeliveriesTest {
             Map<String, String> group = Map.of(ReservedHeaders.GROUP, "customer-" + i % groups);
             all.add(new MessageBody(new byte[1], "text/plain", group, 0, null));
         }
-        apply(1, new Command.SendAll("orders", all));
+        apply(new Command.SendAll("orders", all));
         Map<Long, Long> lastOfGroup = new HashMap<>();
         ArrayDeque<Result.Leased> inFlight = new ArrayDeque<>();
-        int serial = 2;
         for (int done = 0; done < all.size(); done++) {
             while (inFlight.size() < Math.min(8, all.size() - done)) {
-                var next = (Result.Leased) apply(serial++, new DeliveryCommand.Lease("orders", 1, 0, 0, 7));
+                var next = lease(1);
                 assertThat(next.count()).as("a free worker gets a message").isEqualTo(1);
                 long group = (next.firstId() - 1) % groups;
                 assertThat(inFlight).noneMatch(other -> (other.firstId() - 1) % groups == group);
@@ -65,9 +68,7 @@ class ManyDeliveriesTest {
                 assertThat(next.firstId()).isEqualTo(before == null ? group + 1 : before + groups);
                 inFlight.add(next);
             }
-            Result.Leased first = inFlight.remove();
-            var delivery = new DeliveryCommand.Delivery(first.firstId(), first.entry());
-            apply(serial++, new DeliveryCommand.Ack("orders", first.queueUid(), List.of(delivery)));
+            apply(ackOf("orders", inFlight.remove()));
         }
         assertThat(state.stats("orders").deliveries().acked()).isEqualTo(all.size());
     }
@@ -81,16 +82,16 @@ class ManyDeliveriesTest {
         for (int i = 0; i < many; i++) {
             all.add(i % 20 == 0 ? large : small);
         }
-        apply(1, new Command.Configure("orders", 0, 20_000_000));
-        apply(2, new Command.SendAll("orders", all));
-        var leased = (Result.Leased) apply(3, new DeliveryCommand.Lease("orders", many, 0, 0, 7));
+        apply(new Command.Configure("orders", 0, 20_000_000));
+        apply(new Command.SendAll("orders", all));
+        var leased = lease(many);
         assertThat(leased.count()).isEqualTo(many);
 
         List<DeliveryCommand.Delivery> ofLarge = new ArrayList<>();
         for (int i = 0; i < many; i += 20) {
             ofLarge.add(new DeliveryCommand.Delivery(leased.firstId() + i, leased.entry()));
         }
-        apply(4, new DeliveryCommand.Ack("orders", leased.queueUid(), ofLarge));
+        apply(new DeliveryCommand.Ack("orders", leased.queueUid(), ofLarge));
 
         assertThat(state.stats("orders").bytes()).isEqualTo(19_000 * 10);
         assertThat(QueueState.restore(state.snapshot()).stats("orders")).isEqualTo(state.stats("orders"));
@@ -102,44 +103,39 @@ class ManyDeliveriesTest {
     @Test
     void messagesBetweenGroupedOnesKeepTheirSizeWhenLeased() {
         MessageBody large = new MessageBody(new byte[1_000], "text/plain", Map.of(), 0, null);
-        MessageBody grouped = new MessageBody(new byte[1], "text/plain", Map.of(ReservedHeaders.GROUP, "g"), 0, null);
+
         List<MessageBody> all = new ArrayList<>();
         for (int i = 0; i < 10_000; i++) {
-            all.add(i % 10 == 0 ? large : grouped);
+            all.add(i % 10 == 0 ? large : GROUPED);
         }
         long bytes = 1_000 * 1_000 + 9_000;
-        apply(1, new Command.SendAll("orders", all));
-        int serial = 2;
+        apply(new Command.SendAll("orders", all));
         while (state.stats("orders").deliveries().leased() < 1_001) {
-            apply(serial++, new DeliveryCommand.Lease("orders", 1, 0, 0, 7));
+            apply(new DeliveryCommand.Lease("orders", 1, 0, 0, 7));
         }
         assertThat(state.stats("orders").bytes()).isEqualTo(bytes);
         assertThat(QueueState.restore(state.snapshot()).stats("orders")).isEqualTo(state.stats("orders"));
-        apply(serial++, new Command.Configure("orders", 0, bytes));
-        assertThat(apply(serial, new Command.Send("orders", large)))
-                .isEqualTo(new Result.Refused(Result.Refusal.QUEUE_FULL));
+        apply(new Command.Configure("orders", 0, bytes));
+        assertThat(apply(new Command.Send("orders", large))).isEqualTo(new Result.Refused(Result.Refusal.QUEUE_FULL));
     }
 
     @ParameterizedTest
     @ValueSource(longs = {0, 1})
     void expiredMessagesAreNeverDeliveredDuringMassExpiry(long keep) {
-        MessageBody body = new MessageBody(new byte[1], "text/plain", Map.of(), 0, null);
-        apply(1, new Command.Configure("orders", Map.of(Setting.TIME_TO_LIVE, 1_000L, Setting.KEEP_EXPIRED, keep)));
-        apply(2, new Command.SendAll("orders", Collections.nCopies(25_000, body)));
-        apply(
-                3,
-                new SendingCommand.SendEach(
-                        "orders", Collections.nCopies(25_000, new SendingCommand.OutgoingMessage(body, -1, 999))));
-        apply(4, new SendingCommand.SendEach("orders", List.of(new SendingCommand.OutgoingMessage(body, -1, 0))));
+
+        apply(new Command.Configure("orders", Map.of(Setting.TIME_TO_LIVE, 1_000L, Setting.KEEP_EXPIRED, keep)));
+        apply(new Command.SendAll("orders", Collections.nCopies(25_000, BODY)));
+        apply(sendCopies("orders", 25_000, new OutgoingMessage(BODY, -1, 999)));
+        apply(new SendingCommand.SendEach("orders", List.of(new OutgoingMessage(BODY, -1, 0))));
         time = 1_000;
 
         List<Long> received = new ArrayList<>();
-        for (int serial = 5; state.findDueQueue(time) != null; serial += 2) {
-            var taken = (Result.Taken) apply(serial, new Command.Take("orders", 1));
-            var leased = (Result.Leased) apply(serial + 1, new DeliveryCommand.Lease("orders", 1, 0, 0, 7));
+        for (int round = 1; state.findDueQueue(time) != null; round++) {
+            var taken = (Result.Taken) apply(new Command.Take("orders", 1));
+            var leased = lease(1);
             received.addAll(Collections.nCopies(taken.count(), taken.firstId()));
             received.addAll(Collections.nCopies(leased.count(), leased.firstId()));
-            assertThat(serial).as("the loop terminates").isLessThan(20);
+            assertThat(round).as("the loop terminates").isLessThanOrEqualTo(8);
         }
         assertThat(received).containsExactly(50_001L);
         ReplicatedQueueStats.Deliveries stats = state.stats("orders").deliveries();
@@ -150,15 +146,15 @@ class ManyDeliveriesTest {
     @Test
     void oneEntryOfLevel7ExpiresAtMostTenThousandDelaysAcrossQueues() {
         level = CommandCodec.LEVEL_7;
-        MessageBody body = new MessageBody(new byte[1], "text/plain", Map.of(), 0, null);
+
         for (int queue = 1; queue <= 3; queue++) {
-            var delayed = Collections.nCopies(8_000, new SendingCommand.OutgoingMessage(body, 1_000, -1));
-            apply(queue, new SendingCommand.SendEach("q" + queue, delayed));
+            var delayed = Collections.nCopies(8_000, new OutgoingMessage(BODY, 1_000, -1));
+            apply(new SendingCommand.SendEach("q" + queue, delayed));
         }
         time = 1_000;
         for (int entry = 1; entry <= 3; entry++) {
             assertThat(state.findDueQueue(time)).isNotNull();
-            apply(3 + entry, new DeliveryCommand.PassTime("q1"));
+            apply(new DeliveryCommand.PassTime("q1"));
             assertThat(state.allStats().stream()
                             .mapToLong(ReplicatedQueueStats::depth)
                             .sum())
@@ -173,25 +169,25 @@ class ManyDeliveriesTest {
     /** A queue-level TTL has no per-message cost. */
     @Test
     void aMillionMessagesWithTheQueuesTimeToLiveTakeAFewKilobytesAndExpireInTime() {
-        MessageBody body = new MessageBody(new byte[1], "text/plain", Map.of(), 0, null);
-        apply(1, new Command.Configure("orders", Map.of(Setting.TIME_TO_LIVE, 100_000L)));
-        for (int serial = 2; serial <= 1_001; serial++) {
+
+        apply(new Command.Configure("orders", Map.of(Setting.TIME_TO_LIVE, 100_000L)));
+        for (int i = 0; i < 1_000; i++) {
             time += 100;
-            apply(serial, new Command.SendAll("orders", Collections.nCopies(1_000, body)));
+            apply(new Command.SendAll("orders", Collections.nCopies(1_000, BODY)));
         }
         assertThat(state.snapshot().length).isLessThan(8_192);
 
-        for (int serial = 1_002; serial <= 2_001; serial++) {
+        for (int step = 1; step <= 1_000; step++) {
             time += 100;
-            apply(serial, new DeliveryCommand.PassTime("orders"));
-            long early = 1_000L * (serial - 1_001);
+            apply(new DeliveryCommand.PassTime("orders"));
+            long early = 1_000L * step;
             assertThat(state.stats("orders").deliveries().expired())
                     .as("at %d: at most a hundredth of the TTL late", time)
                     .isBetween(early - 10_000, early);
             assertThat(state.nextDue()).isGreaterThan(time);
         }
         time += 1_000;
-        apply(2_002, new DeliveryCommand.PassTime("orders"));
+        apply(new DeliveryCommand.PassTime("orders"));
         assertThat(state.stats("orders").depth()).isZero();
         assertThat(state.nextDue()).isEqualTo(Long.MAX_VALUE);
     }
@@ -200,26 +196,25 @@ class ManyDeliveriesTest {
     @ParameterizedTest
     @ValueSource(longs = {0, 1})
     void expiryBehindOldMessagesDoesNotStallTheNode(long keep) {
-        MessageBody plain = new MessageBody(new byte[1], "text/plain", Map.of(), 0, null);
-        MessageBody grouped = new MessageBody(new byte[1], "text/plain", Map.of(ReservedHeaders.GROUP, "g"), 0, null);
+
         List<MessageBody> mixed = new ArrayList<>();
         for (int i = 0; i < 10_000; i++) {
-            mixed.add(plain);
+            mixed.add(BODY);
             if (keep == 0) {
-                mixed.add(grouped); // so that no two ungrouped messages are adjacent
+                mixed.add(GROUPED); // so that no two ungrouped messages are adjacent
             }
         }
-        apply(1, new Command.Configure("orders", 0, 1L << 40));
-        apply(2, new Command.SendAll("orders", Collections.nCopies(40_000, plain)));
-        apply(3, new Command.Configure("orders", Map.of(Setting.TIME_TO_LIVE, 1_000L, Setting.KEEP_EXPIRED, keep)));
-        apply(4, new Command.SendAll("orders", mixed));
+        apply(new Command.Configure("orders", 0, 1L << 40));
+        apply(new Command.SendAll("orders", Collections.nCopies(40_000, BODY)));
+        apply(new Command.Configure("orders", Map.of(Setting.TIME_TO_LIVE, 1_000L, Setting.KEEP_EXPIRED, keep)));
+        apply(new Command.SendAll("orders", mixed));
         time = 1_000;
 
         ThreadMXBean threads = ManagementFactory.getThreadMXBean();
         long maxDuration = 0;
-        for (int serial = 5; state.findDueQueue(time) != null; serial++) {
+        while (state.findDueQueue(time) != null) {
             long before = threads.getCurrentThreadCpuTime(); // CPU time is barely affected by other load on the machine
-            apply(serial, new DeliveryCommand.PassTime("orders"));
+            apply(new DeliveryCommand.PassTime("orders"));
             maxDuration = Math.max(maxDuration, threads.getCurrentThreadCpuTime() - before);
         }
         assertThat(state.stats("orders").depth()).isEqualTo(40_000);
@@ -231,13 +226,13 @@ class ManyDeliveriesTest {
      */
     @Test
     void atMostAHundredThousandUntrackedMessagesAreDeadLetteredOnExpiry() {
-        MessageBody body = new MessageBody(new byte[1], "text/plain", Map.of(), 0, null);
-        apply(1, new Command.Configure("orders", Map.of(Setting.TIME_TO_LIVE, 1_000L)));
-        apply(2, new Command.SendAll("orders", Collections.nCopies(150_000, body)));
-        apply(3, new Command.Configure("orders", Map.of(Setting.KEEP_EXPIRED, 1L)));
+
+        apply(new Command.Configure("orders", Map.of(Setting.TIME_TO_LIVE, 1_000L)));
+        apply(new Command.SendAll("orders", Collections.nCopies(150_000, BODY)));
+        apply(new Command.Configure("orders", Map.of(Setting.KEEP_EXPIRED, 1L)));
         time = 1_000;
-        for (int serial = 4; state.findDueQueue(time) != null; serial++) {
-            apply(serial, new DeliveryCommand.PassTime("orders"));
+        while (state.findDueQueue(time) != null) {
+            apply(new DeliveryCommand.PassTime("orders"));
         }
         ReplicatedQueueStats.Deliveries stats = state.stats("orders").deliveries();
         assertThat(stats.dead()).isEqualTo(100_000);
@@ -248,52 +243,17 @@ class ManyDeliveriesTest {
     @ParameterizedTest
     @ValueSource(longs = {0, 1})
     void takeSkipsAnExpiredHeadDuringMassExpiryInAnotherQueue(long keep) {
-        MessageBody body = new MessageBody(new byte[1], "text/plain", Map.of(), 0, null);
-        apply(
-                1,
-                new SendingCommand.SendEach(
-                        "a", Collections.nCopies(10_000, new SendingCommand.OutgoingMessage(body, 1_000, -1))));
-        apply(2, new Command.Configure("b", Map.of(Setting.TIME_TO_LIVE, 1_000L, Setting.KEEP_EXPIRED, keep)));
-        apply(3, new Command.Send("b", body));
-        apply(4, new Command.Configure("b", Map.of(Setting.TIME_TO_LIVE, 0L)));
-        apply(5, new Command.Send("b", body));
+
+        apply(sendCopies("a", 10_000, new OutgoingMessage(BODY, 1_000, -1)));
+        apply(new Command.Configure("b", Map.of(Setting.TIME_TO_LIVE, 1_000L, Setting.KEEP_EXPIRED, keep)));
+        apply(new Command.Send("b", BODY));
+        apply(new Command.Configure("b", Map.of(Setting.TIME_TO_LIVE, 0L)));
+        apply(new Command.Send("b", BODY));
         time = 1_000;
 
-        var taken = (Result.Taken) apply(6, new Command.Take("b", 1));
+        var taken = (Result.Taken) apply(new Command.Take("b", 1));
         assertThat(taken.count()).as("the second message is ready").isEqualTo(1);
         assertThat(taken.firstId()).isEqualTo(2);
-    }
-
-    /** The messages predate the last purge, and three callers had taken a thousand each when the first one gave up. */
-    @Test
-    void requeuedDeadLettersCanBeReturnedByAnyCaller() {
-        MessageBody body = new MessageBody(new byte[1], "text/plain", Map.of(), 0, null);
-        apply(1, new Command.SendAll("orders", Collections.nCopies(3_000, body)));
-        var leased = (Result.Leased) apply(2, new DeliveryCommand.Lease("orders", 3_000, 0, 0, 7));
-        int serial = 3;
-        for (long first = 1; first <= 3_000; first += 1_000) {
-            List<DeliveryCommand.Delivery> all = LongStream.range(first, first + 1_000)
-                    .mapToObj(id -> new DeliveryCommand.Delivery(id, leased.entry()))
-                    .toList();
-            apply(
-                    serial++,
-                    new DeliveryCommand.Nack(
-                            "orders", leased.queueUid(), all, DeliveryCommand.NackType.REJECT, -1, null));
-        }
-        apply(serial++, new Command.Purge("orders"));
-        apply(serial++, new DeliveryCommand.Requeue("orders", 0, 3_000));
-        for (int take = 0; take < 3; take++) {
-            assertThat(((Result.Taken) apply(serial++, new Command.Take("orders", 1_000))).count())
-                    .isEqualTo(1_000);
-        }
-        QueueState restored = QueueState.restore(state.snapshot());
-        assertThat(restored.snapshot()).isEqualTo(state.snapshot());
-
-        List<Command.Returned> first = LongStream.rangeClosed(1, 1_000)
-                .mapToObj(id -> new Command.Returned(id, body))
-                .toList();
-        assertThat(apply(serial, new Command.PutBack("orders", leased.queueUid(), first)))
-                .isEqualTo(new Result.PutBack(1_000));
     }
 
     /** The metadata of taken messages is retained in case they are returned. */
@@ -332,77 +292,72 @@ class ManyDeliveriesTest {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void recordsOfUnreturnableMessagesAreFreed(boolean purged) {
-        MessageBody body = new MessageBody(new byte[1], "text/plain", Map.of(), 0, null);
+
         // Equal metadata of adjacent messages is stored once, so make it differ.
-        List<SendingCommand.OutgoingMessage> sends = LongStream.range(0, 1_000)
-                .mapToObj(i -> new SendingCommand.OutgoingMessage(body, -1, 1_000 + i % 2))
+        List<OutgoingMessage> sends = LongStream.range(0, 1_000)
+                .mapToObj(i -> new OutgoingMessage(BODY, -1, 1_000 + i % 2))
                 .toList();
-        apply(++serial, new SendingCommand.SendEach("q", sends));
-        assertThat(((Result.Taken) apply(++serial, new Command.Take("q", 1_000))).count())
-                .isEqualTo(1_000);
+        apply(new SendingCommand.SendEach("q", sends));
+        assertThat(((Result.Taken) apply(new Command.Take("q", 1_000))).count()).isEqualTo(1_000);
         int before = state.snapshot().length;
-        apply(++serial, purged ? new Command.Purge("q") : new Command.DeleteQueue("q"));
+        apply(purged ? new Command.Purge("q") : new Command.DeleteQueue("q"));
         assertThat(state.snapshot().length).isLessThan(before - 4_000);
     }
 
     private void takeThousandThatExpire(String queue) {
-        MessageBody body = new MessageBody(new byte[1], "text/plain", Map.of(), 0, null);
-        apply(++serial, new Command.Configure(queue, Map.of(Setting.TIME_TO_LIVE, 1_000L)));
-        apply(++serial, new Command.SendAll(queue, Collections.nCopies(1_000, body)));
-        assertThat(((Result.Taken) apply(++serial, new Command.Take(queue, 1_000))).count())
+
+        apply(new Command.Configure(queue, Map.of(Setting.TIME_TO_LIVE, 1_000L)));
+        apply(new Command.SendAll(queue, Collections.nCopies(1_000, BODY)));
+        assertThat(((Result.Taken) apply(new Command.Take(queue, 1_000))).count())
                 .isEqualTo(1_000);
     }
 
     private boolean expiresWhenReturned(String queue, long id) {
-        MessageBody body = new MessageBody(new byte[1], "text/plain", Map.of(), 0, null);
+
         long uid = Objects.requireNonNull(state.stats(queue)).uid();
-        assertThat(apply(++serial, new Command.PutBack(queue, uid, List.of(new Command.Returned(id, body)))))
+        assertThat(apply(new Command.PutBack(queue, uid, List.of(new Command.Returned(id, BODY)))))
                 .isEqualTo(new Result.PutBack(1));
         boolean expires = state.nextDue() == 1_000;
-        apply(++serial, new Command.Take(queue, 1));
+        apply(new Command.Take(queue, 1));
         return expires;
     }
 
     @Test
     void ackWithSendsCanBeRetriedForTwentyMinutesUnderLoad() {
         int many = 30_000;
-        MessageBody body = new MessageBody(new byte[1], "text/plain", Map.of(), 0, null);
+
         List<SendingCommand.TargetedSend> sends =
-                List.of(new SendingCommand.TargetedSend("mails", new SendingCommand.OutgoingMessage(body, -1, -1)));
-        apply(1, new Command.SendAll("orders", Collections.nCopies(many, body)));
-        var leased = (Result.Leased) apply(2, new DeliveryCommand.Lease("orders", many, 0, 0, 7));
-        List<Command> acks = LongStream.rangeClosed(1, many)
-                .mapToObj(id -> new DeliveryCommand.Delivery(id, leased.entry()))
+                List.of(new SendingCommand.TargetedSend("mails", new OutgoingMessage(BODY, -1, -1)));
+        apply(new Command.SendAll("orders", Collections.nCopies(many, BODY)));
+        var leased = lease(many);
+        List<Command> acks = deliveries(leased).stream()
                 .map(delivery -> (Command) new SendingCommand.AckAndSend("orders", leased.queueUid(), delivery, sends))
                 .toList();
-        int serial = 3;
         for (Command ack : acks) {
-            apply(serial++, ack);
+            apply(ack);
         }
         time = 60_000;
-        apply(serial++, new DeliveryCommand.PassTime("orders"));
+        apply(new DeliveryCommand.PassTime("orders"));
         time = 1_200_000;
-        assertThat(apply(serial++, acks.get(0))).isEqualTo(new Result.SentEach(List.of(1L)));
+        assertThat(apply(acks.get(0))).isEqualTo(new Result.SentEach(List.of(1L)));
         int full = state.snapshot().length;
         assertThat(QueueState.restore(state.snapshot()).snapshot()).isEqualTo(state.snapshot());
 
         time = 1_320_000;
         for (int entry = 0; entry < 10; entry++) {
-            apply(serial++, new DeliveryCommand.PassTime("orders"));
+            apply(new DeliveryCommand.PassTime("orders"));
         }
         assertThat(state.snapshot().length).as("old records are evicted").isLessThan(full * 3 / 4);
-        assertThat(apply(serial, acks.get(many - 1))).isEqualTo(new Result.SentEach(List.of((long) many)));
+        assertThat(apply(acks.get(many - 1))).isEqualTo(new Result.SentEach(List.of((long) many)));
     }
 
     @Test
     void backoffDoublesUntilTheTwentiethFailureDeadLetters() {
-        MessageBody body = new MessageBody(new byte[1], "text/plain", Map.of(), 0, null);
-        apply(1, new Command.SendAll("orders", Collections.nCopies(50, body)));
+
+        apply(new Command.SendAll("orders", Collections.nCopies(50, BODY)));
         long maxDuration = 1_000;
-        int serial = 2;
         for (int delivery = 1; delivery < 20; delivery++) {
-            failAll(serial, serial + 1);
-            serial += 2;
+            failAll();
             List<Long> waits = state.messages("orders", Set.of(StoredState.DELAYED), 0, 50).stream()
                     .map(message -> message.until() - time)
                     .toList();
@@ -411,8 +366,7 @@ class ManyDeliveriesTest {
             time += maxDuration;
             maxDuration = Math.min(2 * maxDuration, 300_000);
         }
-        failAll(serial, serial + 1);
-        serial += 2;
+        failAll();
         assertThat(state.messages("orders", StoredState.DEAD, 0, 100))
                 .hasSize(50)
                 .allMatch(message -> message.state() == StoredState.FAILED && message.deliveries() == 20);
@@ -422,21 +376,17 @@ class ManyDeliveriesTest {
         return wait -> wait > maxDuration * 3 / 4 - 1 && wait <= maxDuration;
     }
 
-    private void failAll(int serialOfLease, int serialOfNack) {
-        var leased = (Result.Leased) apply(serialOfLease, new DeliveryCommand.Lease("orders", 50, 0, 0, 7));
+    private void failAll() {
+        var leased = lease(50);
         assertThat(leased.count()).isEqualTo(50);
-        List<DeliveryCommand.Delivery> all = LongStream.range(0, 50)
-                .mapToObj(i -> new DeliveryCommand.Delivery(leased.firstId() + i, leased.entry()))
-                .toList();
-        apply(
-                serialOfNack,
-                new DeliveryCommand.Nack("orders", leased.queueUid(), all, DeliveryCommand.NackType.RETRY, -1, null));
+        apply(nackOf("orders", leased, DeliveryCommand.NackType.RETRY, -1, null));
     }
 
-    private Result apply(int serial, Command command) {
-        var batch = new CommandBatch(level, new UUID(1, 1), 1, serial, List.of(command));
-        return ((BatchResult.Applied) state.apply(serial, time, batch, Changes.NONE))
-                .results()
-                .get(0);
+    private Result.Leased lease(int max) {
+        return (Result.Leased) apply(new DeliveryCommand.Lease("orders", max, 0, 0, 7));
+    }
+
+    private Result apply(Command command) {
+        return applyNext(state, time, command, level, Changes.NONE);
     }
 }

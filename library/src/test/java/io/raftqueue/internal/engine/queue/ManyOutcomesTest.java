@@ -76,15 +76,6 @@ class ManyOutcomesTest {
         return queues.state.stats("q").outcomes();
     }
 
-    /** Applies the entries that an idle leader would, and returns their number. */
-    private int idle() {
-        int entries = 0;
-        for (; queues.state.findDueQueue(queues.time) != null; entries++) {
-            queues.apply(new DeliveryCommand.PassTime(queues.state.findDueQueue(queues.time)));
-        }
-        return entries;
-    }
-
     @Test
     void successesInAnyOrderAreOneRowForEachSlotOfTime() {
         for (int round = 0; round < 20; round++) {
@@ -106,7 +97,7 @@ class ManyOutcomesTest {
         assertThat(result(4_711)).isEqualTo("result 4711");
 
         queues.time += HOUR + HOUR / 50;
-        assertThat(idle()).isEqualTo(5);
+        assertThat(queues.finishDueWork()).isEqualTo(5);
         assertThat(stats()).isEqualTo(OutcomeStats.NONE);
         assertThat(queues.state.outcomeBudget().heapBytes()).isZero();
         assertThat(queues.bodiesInLog()).isZero();
@@ -127,7 +118,7 @@ class ManyOutcomesTest {
             ackWithResults(leased.subList(from, from + 20));
         }
         queues.apply(new LimitOutcomes("q", 2_000 * OutcomeBudget.ROW_BYTES));
-        idle();
+        queues.finishDueWork();
 
         OutcomeBudget budget = queues.state.outcomeBudget();
         assertThat(stats().kept()).isEqualTo(2_000);
@@ -141,7 +132,7 @@ class ManyOutcomesTest {
         }
         queues.apply(new LimitOutcomes("q", 1_000 * OutcomeBudget.ROW_BYTES));
         assertThat(stats().kept()).isEqualTo(5_000);
-        assertThat(idle()).isEqualTo(2);
+        assertThat(queues.finishDueWork()).isEqualTo(2);
 
         ackWithResults(sendAndLease(1_000));
         assertThat(stats().forgotten()).isEqualTo(7_000);
@@ -164,7 +155,7 @@ class ManyOutcomesTest {
                             .mapToObj(id -> outcome(id).kind()))
                     .containsOnly(OutcomeKind.CANCELLED);
             assertThat(outcome(9_001).kind()).isEqualTo(OutcomeKind.UNKNOWN);
-            idle();
+            queues.finishDueWork();
         }
         assertThat(stats().kept()).isEqualTo(9_000);
     }
@@ -180,13 +171,7 @@ class ManyOutcomesTest {
 
         QueueState.PinningBodies pinning =
                 queues.state.findPinningBodies(1, 100).get(0);
-        var rewrite = new Rewrite(
-                "q",
-                pinning.queueUid(),
-                pinning.bodies().stream()
-                        .map(old -> new Rewritten(
-                                old.id(), old.bodyQueue(), old.body(), queues.read(old.bodyQueue(), old.body())))
-                        .toList());
+        var rewrite = new Rewrite("q", pinning.queueUid(), queues.copies(pinning.bodies()));
         queues.applyAll(List.of(rewrite, rewrite));
         queues.restart();
         assertThat(queues.bodiesInLog()).isEqualTo(1);
@@ -270,7 +255,7 @@ class ManyOutcomesTest {
 
         queues.time += HOUR + HOUR / 50;
 
-        assertThat(idle()).isEqualTo(5);
+        assertThat(queues.finishDueWork()).isEqualTo(5);
         assertThat(queues.state.outcomeBudget().heapBytes()).isZero();
     }
 }

@@ -6,7 +6,6 @@ import static io.raftqueue.internal.engine.queue.StateWithLog.outgoing;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.model.command.Command;
-import io.raftqueue.internal.model.command.DeliveryCommand;
 import io.raftqueue.internal.model.command.MessageBody;
 import io.raftqueue.internal.model.command.PurgeTenant;
 import io.raftqueue.internal.model.command.Result;
@@ -48,25 +47,10 @@ class ManyTenantsTest {
                 "q", Map.of(Setting.TENANT_RATE_MESSAGES, messages, Setting.TENANT_RATE_PERIOD, period)));
     }
 
-    private int take() {
-        return node.apply(new Command.Take("q", 1_000, 0, true)).takes().stream()
-                .mapToInt(Result.Taken::count)
-                .sum();
-    }
-
     private void takeAll(int messages) {
         for (int left = messages; left > 0; left -= 1_000) {
-            assertThat(take()).isEqualTo(Math.min(left, 1_000));
+            assertThat(node.take("q", 0)).isEqualTo(Math.min(left, 1_000));
         }
-    }
-
-    /** Returns the number of entries until nothing is due. */
-    private int finishDueWork() {
-        int entries = 0;
-        for (; node.state.findDueQueue(node.time) != null; entries++) {
-            node.apply(new DeliveryCommand.PassTime("q"));
-        }
-        return entries;
     }
 
     private long trackedBytes() {
@@ -83,10 +67,10 @@ class ManyTenantsTest {
 
         setRate(10, 1_000);
 
-        assertThat(take()).as("a burst of 3 for each").isEqualTo(6);
+        assertThat(node.take("q", 0)).as("a burst of 3 for each").isEqualTo(6);
         node.restart();
-        assertThat(finishDueWork()).isPositive();
-        assertThat(take()).isZero();
+        assertThat(node.finishDueWork()).isPositive();
+        assertThat(node.take("q", 0)).isZero();
     }
 
     @Test
@@ -94,11 +78,11 @@ class ManyTenantsTest {
         setRate(1, 1_000);
         node.send("q", Collections.nCopies(3 * STEP, new OutgoingMessage(ofTenant("large", BODY), 500, -1)));
         send("small", 2);
-        assertThat(take()).isOne();
+        assertThat(node.take("q", 0)).isOne();
 
         node.time += 1_000;
 
-        assertThat(take()).as("one for each").isEqualTo(2);
+        assertThat(node.take("q", 0)).as("one for each").isEqualTo(2);
     }
 
     @Test
@@ -206,9 +190,9 @@ class ManyTenantsTest {
             send("t" + (tenants - 1), 1);
             node.restart();
 
-            assertThat(finishDueWork()).isGreaterThanOrEqualTo(tenants / STEP - 2);
+            assertThat(node.finishDueWork()).isGreaterThanOrEqualTo(tenants / STEP - 2);
             assertThat(node.state.tenants("q", 9)).extracting(TenantStats::name).containsExactly("t" + (tenants - 1));
-            assertThat(take()).isOne();
+            assertThat(node.take("q", 0)).isOne();
             assertThat(trackedBytes()).isZero();
             assertThat(node.bodiesInLog()).isZero();
         }
@@ -220,7 +204,7 @@ class ManyTenantsTest {
             setRate(0, 1_000);
             node.restart();
 
-            assertThat(finishDueWork()).isEqualTo(tenants / STEP);
+            assertThat(node.finishDueWork()).isEqualTo(tenants / STEP);
             assertThat(trackedBytes()).isZero();
         }
 
@@ -230,7 +214,7 @@ class ManyTenantsTest {
 
             node.time += 2 * HOUR;
 
-            assertThat(finishDueWork()).isEqualTo(tenants / STEP);
+            assertThat(node.finishDueWork()).isEqualTo(tenants / STEP);
             assertThat(trackedBytes()).isZero();
         }
 

@@ -2,6 +2,7 @@ package io.raftqueue.internal.engine.queue;
 
 import static io.raftqueue.internal.engine.queue.StateWithLog.body;
 import static io.raftqueue.internal.engine.queue.StateWithLog.outgoing;
+import static io.raftqueue.internal.engine.queue.TestCommands.deliveries;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.model.command.Command;
@@ -9,7 +10,6 @@ import io.raftqueue.internal.model.command.CommandCodec;
 import io.raftqueue.internal.model.command.DeliveryCommand;
 import io.raftqueue.internal.model.command.DeliveryCommand.Delivery;
 import io.raftqueue.internal.model.command.MessageBody;
-import io.raftqueue.internal.model.command.Result;
 import io.raftqueue.internal.model.command.Setting;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -40,8 +40,7 @@ class MessageSizesTest {
     }
 
     private List<Delivery> lease(long maxBytes) {
-        return StateWithLog.deliveries(
-                node.apply(new DeliveryCommand.Lease("q", 1_000, maxBytes, 0, 7, null, true, 0)));
+        return deliveries(node.apply(new DeliveryCommand.Lease("q", 1_000, maxBytes, 0, 7, null, true, 0)));
     }
 
     private void rejectLargeAndAckOthers() {
@@ -58,12 +57,6 @@ class MessageSizesTest {
         node.restart();
     }
 
-    private int take(long maxBytes) {
-        return node.apply(new Command.Take("q", 1_000, maxBytes, true)).takes().stream()
-                .mapToInt(Result.Taken::count)
-                .sum();
-    }
-
     @ParameterizedTest
     @CsvSource({"800000, true", "800000, false", "5000, true", "5000, false"})
     void aFetchOfRequeuedMessagesStaysWithinItsBytes(int largeBytes, boolean takes) {
@@ -72,7 +65,10 @@ class MessageSizesTest {
         requeueAll();
 
         for (int left = LARGE_MESSAGES; left > 0; left -= 5) {
-            assertThat(takes ? take(5L * largeBytes) : lease(5L * largeBytes).size())
+            assertThat(
+                            takes
+                                    ? node.take("q", 5L * largeBytes)
+                                    : lease(5L * largeBytes).size())
                     .isEqualTo(5);
         }
     }
@@ -103,7 +99,7 @@ class MessageSizesTest {
         }
         node.restart();
 
-        assertThat(take(100_000)).isEqualTo(5);
+        assertThat(node.take("q", 100_000)).isEqualTo(5);
     }
 
     @Test
@@ -116,12 +112,12 @@ class MessageSizesTest {
 
         int left = LARGE_MESSAGES;
         while (left > 0) {
-            int taken = take(FETCH_BYTES);
+            int taken = node.take("q", FETCH_BYTES);
             assertThat(taken).isBetween(1, FETCH_BYTES / 800_000);
             left -= taken;
         }
         sendMixed(100);
-        assertThat(take(FETCH_BYTES)).isEqualTo(1_000);
+        assertThat(node.take("q", FETCH_BYTES)).isEqualTo(1_000);
     }
 
     @Test
@@ -133,10 +129,7 @@ class MessageSizesTest {
 
         for (int round = 0; node.state.findMovableDeadLetters("", 100) != null; round++) {
             assertThat(round).as("moves that write bodies in vain").isLessThan(10);
-            DeadLetterMoves.Candidates found = node.state.findMovableDeadLetters("", 100);
-            node.apply(found.command(found.messages().stream()
-                    .map(each -> found.prepare(each, node.read(each.bodyQueue(), each.body()), null))
-                    .toList()));
+            node.apply(node.nextMove(100));
         }
 
         assertThat(node.messages("dead")).isEmpty();

@@ -1,5 +1,7 @@
 package io.raftqueue.internal.engine.queue;
 
+import static io.raftqueue.internal.engine.queue.TestCommands.applyNext;
+import static io.raftqueue.internal.engine.queue.TestCommands.rejectionOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -24,10 +26,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The guarantees that the state's host relies on, beyond the rules covered by the scripts. */
@@ -270,16 +274,16 @@ class QueueStateTest {
             }
         };
         int maxLeased = ReplicatedQueueStats.MAX_LEASED;
-        MessageBody body = new MessageBody(new byte[0], "text/plain", Map.of(), 0, null);
-        apply(1, new Command.SendAll("orders", Collections.nCopies(maxLeased + 1, body)), changes);
-        var first = (Result.Leased) apply(2, new DeliveryCommand.Lease("orders", maxLeased, 0, 0, 7), changes);
+
+        apply(new Command.SendAll("orders", Collections.nCopies(maxLeased + 1, EMPTY)), changes);
+        var first = (Result.Leased) apply(new DeliveryCommand.Lease("orders", maxLeased, 0, 0, 7), changes);
         assertThat(first.count()).isEqualTo(maxLeased);
-        assertThat(((Result.Leased) apply(3, new DeliveryCommand.Lease("orders", 1, 0, 0, 0), changes)).count())
+        assertThat(((Result.Leased) apply(new DeliveryCommand.Lease("orders", 1, 0, 0, 0), changes)).count())
                 .isZero();
         assertThat(reported.get(2).hasMoreAvailableThan(reported.get(1))).isFalse();
 
         var done = new DeliveryCommand.Delivery(first.firstId(), first.entry());
-        apply(4, new DeliveryCommand.Ack("orders", first.queueUid(), List.of(done)), changes);
+        apply(new DeliveryCommand.Ack("orders", first.queueUid(), List.of(done)), changes);
 
         assertThat(reported.get(3).hasMoreAvailableThan(reported.get(2))).isTrue();
     }
@@ -296,24 +300,24 @@ class QueueStateTest {
             }
         };
         MessageBody body = new MessageBody(new byte[size], "text/plain", Map.of(), 0, null);
-        apply(1, new Command.Send("orders", body), changes);
-        apply(2, new Command.Configure("orders", Map.of(Setting.TIME_TO_LIVE, 1L)), changes);
-        apply(3, new Command.SendAll("orders", Collections.nCopies(500, body)), changes);
+        apply(new Command.Send("orders", body), changes);
+        apply(new Command.Configure("orders", Map.of(Setting.TIME_TO_LIVE, 1L)), changes);
+        apply(new Command.SendAll("orders", Collections.nCopies(500, body)), changes);
         time = 1;
-        apply(4, new DeliveryCommand.PassTime("orders"), changes);
+        apply(new DeliveryCommand.PassTime("orders"), changes);
         assertThat(removed).isEmpty();
 
         QueueState.PinningBodies pinning = state.findPinningBodies(10_000, 10).get(0);
         assertThat(pinning.bodies()).containsExactly(new StoredMessage(1, pinning.queueUid(), 1));
         var rewrittenBody = new Rewritten(1, pinning.queueUid(), 1, body);
-        apply(5, new Rewrite("orders", pinning.queueUid(), List.of(rewrittenBody)), changes);
+        apply(new Rewrite("orders", pinning.queueUid(), List.of(rewrittenBody)), changes);
 
         assertThat(removed).containsExactly(501L);
         assertThat(state.stats("orders").deliveries().headTracked())
                 .as("it takes no heap")
                 .isFalse();
         assertThat(state.findPinningBodies(10_000, 10)).isEmpty();
-        assertThat(((Result.Taken) apply(6, new Command.Take("orders", 1), changes)).firstId())
+        assertThat(((Result.Taken) apply(new Command.Take("orders", 1), changes)).firstId())
                 .isEqualTo(1);
     }
 
@@ -321,23 +325,22 @@ class QueueStateTest {
     @Test
     void pinningBodiesOfManyQueuesAreRewrittenWhenTheirTotalIsLarge() {
         int queues = 50;
-        int serial = 1;
         for (int i = 0; i < queues; i++) {
             String queue = "orders" + i;
-            apply(serial++, new Command.SendAll(queue, Collections.nCopies(100, EMPTY)), Changes.NONE);
-            apply(serial++, new DeliveryCommand.Lease(queue, 1, 0, 0, 7), Changes.NONE);
-            apply(serial++, new Command.Take(queue, 99), Changes.NONE);
+            apply(new Command.SendAll(queue, Collections.nCopies(100, EMPTY)));
+            apply(new DeliveryCommand.Lease(queue, 1, 0, 0, 7));
+            apply(new Command.Take(queue, 99));
         }
         // A long backlog is not rewritten for a few deletions in its middle, and does not block the other queues.
-        apply(serial++, new Command.SendAll("long", Collections.nCopies(5_000, EMPTY)), Changes.NONE);
+        apply(new Command.SendAll("long", Collections.nCopies(5_000, EMPTY)));
         for (int id = 2; id <= 202; id++) {
-            apply(serial++, new DeliveryCommand.Delete("long", id), Changes.NONE);
+            apply(new DeliveryCommand.Delete("long", id));
         }
         int rewritten = 0;
         for (QueueState.PinningBodies old : state.findPinningBodies(100_000, queues)) {
             StoredMessage one = old.bodies().get(0);
             var rewrittenBody = new Rewritten(one.id(), one.bodyQueue(), one.body(), EMPTY);
-            apply(serial++, new Rewrite(old.queue(), old.queueUid(), List.of(rewrittenBody)), Changes.NONE);
+            apply(new Rewrite(old.queue(), old.queueUid(), List.of(rewrittenBody)));
             rewritten++;
         }
         assertThat(state.findPinningBodies(100_000, 10)).isEmpty();
@@ -351,15 +354,15 @@ class QueueStateTest {
         int many = 12;
         for (int i = 0; i < many; i++) {
             String queue = "orders" + i;
-            apply(2 * i + 1, new Command.Configure(queue, Map.of(Setting.MAX_BYTES, 1L << 40)), Changes.NONE);
-            apply(2 * i + 2, new Command.SendAll(queue, Collections.nCopies(65_000, EMPTY)), Changes.NONE);
+            apply(new Command.Configure(queue, Map.of(Setting.MAX_BYTES, 1L << 40)));
+            apply(new Command.SendAll(queue, Collections.nCopies(65_000, EMPTY)));
         }
         long buckets = state.queues().bucketBudget.total();
         assertThat(buckets).isBetween(BucketBudget.MAX_BUCKETS / 2L, (long) BucketBudget.MAX_BUCKETS);
         state = QueueState.restore(state.snapshot());
         assertThat(state.queues().bucketBudget.total()).isEqualTo(buckets);
         for (int i = 0; i < many; i++) {
-            apply(2 * many + 1 + i, new Command.DeleteQueue("orders" + i), Changes.NONE);
+            apply(new Command.DeleteQueue("orders" + i));
         }
         assertThat(state.queues().bucketBudget.total()).isZero();
     }
@@ -381,32 +384,27 @@ class QueueStateTest {
 
     @Test
     void ackWithSendsIsIdempotentAfterItsQueueIsDeleted() {
-        MessageBody body = new MessageBody(new byte[0], "text/plain", Map.of(), 0, null);
-        apply(1, new Command.Send("orders", body), Changes.NONE);
-        var leased = (Result.Leased) apply(2, new DeliveryCommand.Lease("orders", 1, 0, 0, 7), Changes.NONE);
+        apply(new Command.Send("orders", EMPTY));
+        var leased = (Result.Leased) apply(new DeliveryCommand.Lease("orders", 1, 0, 0, 7));
         var ack = new SendingCommand.AckAndSend(
                 "orders",
                 leased.queueUid(),
                 new DeliveryCommand.Delivery(leased.firstId(), leased.entry()),
-                List.of(new SendingCommand.TargetedSend("bills", body)));
-        Result first = apply(3, ack, Changes.NONE);
+                List.of(new SendingCommand.TargetedSend("bills", EMPTY)));
+        Result first = apply(ack);
         assertThat(first).isInstanceOf(Result.SentEach.class);
-        apply(4, new Command.DeleteQueue("orders"), Changes.NONE);
+        apply(new Command.DeleteQueue("orders"));
 
-        assertThat(apply(5, ack, Changes.NONE)).isEqualTo(first);
+        assertThat(apply(ack)).isEqualTo(first);
     }
 
     @Test
     void keysWithoutAWindowAreNotKept() {
-        apply(1, new Command.Configure("orders", Map.of(Setting.DEDUPLICATION_WINDOW, 0L)), Changes.NONE);
+        apply(new Command.Configure("orders", Map.of(Setting.DEDUPLICATION_WINDOW, 0L)));
         int before = state.snapshot().length;
-        List<SendingCommand.OutgoingMessage> keyed = new ArrayList<>();
-        for (int i = 0; i < 1_000; i++) {
-            keyed.add(new SendingCommand.OutgoingMessage(
-                    new MessageBody(new byte[0], "text/plain", Map.of(), 0, "key " + i), -1, -1));
-        }
-        apply(2, new SendingCommand.SendEach("orders", keyed), Changes.NONE);
-        apply(3, new Command.Purge("orders"), Changes.NONE);
+        Command keyed = sendWithKeys(1_000);
+        apply(keyed);
+        apply(new Command.Purge("orders"));
 
         assertThat(state.snapshot().length).isLessThan(before + 6_000); // the results stay cached for a while
         assertThat(QueueState.restore(state.snapshot()).hash()).isEqualTo(state.hash());
@@ -416,63 +414,53 @@ class QueueStateTest {
     @Test
     @Tag("heavy")
     void expiredKeyStaysExpiredWhenTheWindowGrows() {
-        setWindow(1, 1_000);
-        List<SendingCommand.OutgoingMessage> keyed = new ArrayList<>();
-        for (int i = 0; i < 1_500; i++) {
-            keyed.add(new SendingCommand.OutgoingMessage(
-                    new MessageBody(new byte[0], "text/plain", Map.of(), 0, "key " + i), -1, -1));
-        }
-        var first = (Result.SentEach) apply(2, new SendingCommand.SendEach("orders", keyed), Changes.NONE);
+        setWindow(1_000);
+        Command keyed = sendWithKeys(1_500);
+        var first = (Result.SentEach) apply(keyed);
         time = 3_000;
-        setWindow(3, 600_000);
+        setWindow(600_000);
         state = QueueState.restore(state.snapshot());
 
-        var second = (Result.SentEach) apply(4, new SendingCommand.SendEach("orders", keyed), Changes.NONE);
+        var second = (Result.SentEach) apply(keyed);
 
         assertThat(second.ids()).doesNotContainAnyElementsOf(first.ids());
-        assertThat(apply(5, new SendingCommand.SendEach("orders", keyed), Changes.NONE))
-                .as("within the new window")
-                .isEqualTo(second);
+        assertThat(apply(keyed)).as("within the new window").isEqualTo(second);
     }
 
-    /** Uses more messages than callers may hold at once. */
-    @Test
-    void anyNumberOfDeadLettersThatSurvivedAPurgeCanBeReturned() {
-        int many = 7_000;
-        apply(1, new Command.SendAll("orders", Collections.nCopies(many, EMPTY)), Changes.NONE);
-        int serial = 2;
+    /** Uses more messages than callers may hold at once. The first caller gives up after the others have taken theirs. */
+    @ParameterizedTest
+    @CsvSource({"1, 7000", "3, 1000"})
+    void anyNumberOfDeadLettersThatSurvivedAPurgeCanBeReturned(int callers, int each) {
+        int many = callers * each;
+        apply(new Command.SendAll("orders", Collections.nCopies(many, EMPTY)));
         for (int rejected = 0; rejected < many; rejected += 1_000) {
-            var leased =
-                    (Result.Leased) apply(serial++, new DeliveryCommand.Lease("orders", 1_000, 0, 0, 7), Changes.NONE);
-            List<DeliveryCommand.Delivery> all = LongStream.range(leased.firstId(), leased.firstId() + 1_000)
-                    .mapToObj(id -> new DeliveryCommand.Delivery(id, leased.entry()))
-                    .toList();
-            var reject = new DeliveryCommand.Nack("orders", 1, all, DeliveryCommand.NackType.REJECT, -1, null);
-            apply(serial++, reject, Changes.NONE);
+            apply(rejectionOf("orders", (Result.Leased) apply(new DeliveryCommand.Lease("orders", 1_000, 0, 0, 7))));
         }
-        apply(serial++, new Command.Purge("orders"), Changes.NONE);
-        apply(serial++, new DeliveryCommand.Requeue("orders", 0, many), Changes.NONE);
+        apply(new Command.Purge("orders"));
+        apply(new DeliveryCommand.Requeue("orders", 0, many));
         state = QueueState.restore(state.snapshot());
-        assertThat(((Result.Taken) apply(serial++, new Command.Take("orders", many), Changes.NONE)).count())
-                .isEqualTo(many);
 
-        assertThat(apply(serial, new Command.PutBack("orders", 1, returned(1, many)), Changes.NONE))
-                .isEqualTo(new Result.PutBack(many));
+        for (int caller = 0; caller < callers; caller++) {
+            assertThat(((Result.Taken) apply(new Command.Take("orders", each))).count())
+                    .isEqualTo(each);
+        }
+
+        assertThat(QueueState.restore(state.snapshot()).snapshot()).isEqualTo(state.snapshot());
+        assertThat(apply(new Command.PutBack("orders", 1, returned(1, each)))).isEqualTo(new Result.PutBack(each));
     }
 
     @Test
     @Tag("heavy")
     void messageReturnedAfterManyTakesStillExpires() {
-        apply(1, new Command.Configure("orders", Map.of(Setting.TIME_TO_LIVE, 1_000L)), Changes.NONE);
-        int serial = 2;
+        apply(new Command.Configure("orders", Map.of(Setting.TIME_TO_LIVE, 1_000L)));
         for (int i = 0; i < 8; i++) {
-            apply(serial++, new Command.SendAll("orders", Collections.nCopies(10_000, EMPTY)), Changes.NONE);
-            apply(serial++, new Command.Take("orders", 10_000), Changes.NONE);
+            apply(new Command.SendAll("orders", Collections.nCopies(10_000, EMPTY)));
+            apply(new Command.Take("orders", 10_000));
         }
         state = QueueState.restore(state.snapshot());
-        apply(serial++, new Command.PutBack("orders", 1, returned(1, 10)), Changes.NONE);
+        apply(new Command.PutBack("orders", 1, returned(1, 10)));
         time = 1_000;
-        apply(serial, new DeliveryCommand.PassTime("orders"), Changes.NONE);
+        apply(new DeliveryCommand.PassTime("orders"));
 
         assertThat(state.messages("orders", EnumSet.of(StoredState.READY), 0, 99))
                 .isEmpty();
@@ -484,15 +472,25 @@ class QueueStateTest {
                 .toList();
     }
 
-    private void setWindow(int serial, long millis) {
-        apply(serial, new Command.Configure("orders", Map.of(Setting.DEDUPLICATION_WINDOW, millis)), Changes.NONE);
+    private static Command sendWithKeys(int count) {
+        return new SendingCommand.SendEach(
+                "orders",
+                IntStream.range(0, count)
+                        .mapToObj(i -> StateWithLog.outgoing(
+                                new MessageBody(new byte[0], "text/plain", Map.of(), 0, "key " + i)))
+                        .toList());
     }
 
-    private Result apply(int serial, Command command, Changes changes) {
-        var batch = new CommandBatch(CommandCodec.LEVEL, NODE, 1, serial, List.of(command));
-        return ((BatchResult.Applied) state.apply(serial, time, batch, changes))
-                .results()
-                .get(0);
+    private Result apply(Command command) {
+        return applyNext(state, time, command);
+    }
+
+    private Result apply(Command command, Changes changes) {
+        return applyNext(state, time, command, CommandCodec.LEVEL, changes);
+    }
+
+    private void setWindow(long millis) {
+        apply(new Command.Configure("orders", Map.of(Setting.DEDUPLICATION_WINDOW, millis)));
     }
 
     private static CommandBatch batch(long serial) {

@@ -35,13 +35,6 @@ class RedriveOrderTest {
         }
     }
 
-    private void move(int letters) {
-        DeadLetterMoves.Candidates found = node.state.findMovableDeadLetters("", letters);
-        node.apply(found.command(found.messages().stream()
-                .map(each -> found.prepare(each, node.read(each.bodyQueue(), each.body()), null))
-                .toList()));
-    }
-
     private void start() {
         node.apply(new StartRedrive("q", true, "dead", true, List.of("q"), List.of(), null, 0, 1));
     }
@@ -72,7 +65,7 @@ class RedriveOrderTest {
                 body("plain", 8),
                 letter("g", "4", 1));
         rejectAll();
-        move(2);
+        node.apply(node.nextMove(2));
     }
 
     @ParameterizedTest
@@ -114,7 +107,7 @@ class RedriveOrderTest {
                         new OutgoingMessage(letter("g", "3", 2), -1, 10)));
         node.time += 10;
         rejectAll();
-        move(1);
+        node.apply(node.nextMove(1));
 
         start();
         steps(100);
@@ -133,7 +126,7 @@ class RedriveOrderTest {
                         .mapToObj(number -> outgoing(letter("g" + number % groups, "" + number, 1)))
                         .toList());
         rejectAll();
-        move(groups);
+        node.apply(node.nextMove(groups));
 
         start();
         steps(1_000);

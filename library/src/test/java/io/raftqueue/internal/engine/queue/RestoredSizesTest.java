@@ -1,6 +1,7 @@
 package io.raftqueue.internal.engine.queue;
 
 import static io.raftqueue.internal.engine.queue.StateWithLog.body;
+import static io.raftqueue.internal.engine.queue.TestCommands.deliveries;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.model.command.Command;
@@ -87,7 +88,7 @@ class RestoredSizesTest {
         }
         assertThat(bytes).isLessThanOrEqualTo(knowsAllSizes ? FETCH_BYTES : Long.MAX_VALUE);
         long uid = replaying.uid(queue);
-        for (Delivery delivery : StateWithLog.deliveries(result)) {
+        for (Delivery delivery : deliveries(result)) {
             NackType type = random.nextBoolean() ? NackType.REJECT : NackType.RELEASE;
             apply(
                     random.nextBoolean()

@@ -3,6 +3,7 @@ package io.raftqueue.internal.engine.queue;
 import static io.raftqueue.internal.engine.queue.StateWithLog.body;
 import static io.raftqueue.internal.engine.queue.StateWithLog.inGroup;
 import static io.raftqueue.internal.engine.queue.StateWithLog.outgoing;
+import static io.raftqueue.internal.engine.queue.TestCommands.deliveries;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.base.text.ReservedHeaders;
@@ -53,7 +54,7 @@ class StateLimitsTest {
 
         Result leased = node.apply(new DeliveryCommand.Lease("q", 10, maxBytes, 0, 7, null, true, 0));
 
-        assertThat(StateWithLog.deliveries(leased)).hasSize(count);
+        assertThat(deliveries(leased)).hasSize(count);
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.queue;
 
+import static io.raftqueue.internal.engine.queue.TestCommands.deliveries;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.base.text.ReservedHeaders;
@@ -10,6 +11,7 @@ import io.raftqueue.internal.model.command.ConfigureOptions;
 import io.raftqueue.internal.model.command.DeliveryCommand;
 import io.raftqueue.internal.model.command.MessageBody;
 import io.raftqueue.internal.model.command.Result;
+import io.raftqueue.internal.model.command.Rewritten;
 import io.raftqueue.internal.model.command.SendingCommand;
 import io.raftqueue.internal.model.command.SendingCommand.OutgoingMessage;
 import io.raftqueue.internal.model.command.Setting;
@@ -24,7 +26,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
-import java.util.stream.LongStream;
 
 /** A state with the bodies that its log holds, for tests with more or larger messages than a script can show. */
 final class StateWithLog {
@@ -88,6 +89,38 @@ final class StateWithLog {
         return log.size();
     }
 
+    /** Returns copies of these bodies, for a command that stores them again. */
+    List<Rewritten> copies(List<StoredMessage> messages) {
+        return messages.stream()
+                .map(each ->
+                        new Rewritten(each.id(), each.bodyQueue(), each.body(), read(each.bodyQueue(), each.body())))
+                .toList();
+    }
+
+    /** Returns the command with which the leader would move the next dead letters. */
+    Command nextMove(int max) {
+        DeadLetterMoves.Candidates found = state.findMovableDeadLetters("", max);
+        return found.command(found.messages().stream()
+                .map(each -> found.prepare(each, read(each.bodyQueue(), each.body()), null))
+                .toList());
+    }
+
+    /** Applies the entries that an idle leader would, and returns their number. */
+    int finishDueWork() {
+        int entries = 0;
+        for (; state.findDueQueue(time) != null; entries++) {
+            apply(new DeliveryCommand.PassTime(state.findDueQueue(time)));
+        }
+        return entries;
+    }
+
+    /** Takes across gaps in the ids, and returns the number of messages. */
+    int take(String queue, long maxBytes) {
+        return apply(new Command.Take(queue, 1_000, maxBytes, true)).takes().stream()
+                .mapToInt(Result.Taken::count)
+                .sum();
+    }
+
     long uid(String queue) {
         return state.stats(queue).uid();
     }
@@ -133,14 +166,6 @@ final class StateWithLog {
     /** Leases across gaps in the ids, for the queue's lease time. */
     List<DeliveryCommand.Delivery> lease(String queue, int max) {
         return deliveries(apply(new DeliveryCommand.Lease(queue, max, 0, 0, 7, null, true, 0)));
-    }
-
-    static List<DeliveryCommand.Delivery> deliveries(Result result) {
-        return result.parts().stream()
-                .map(Result.Leased.class::cast)
-                .flatMap(part -> LongStream.range(part.firstId(), part.firstId() + part.count())
-                        .mapToObj(id -> new DeliveryCommand.Delivery(id, part.entry())))
-                .toList();
     }
 
     Result ack(String queue, List<DeliveryCommand.Delivery> deliveries) {

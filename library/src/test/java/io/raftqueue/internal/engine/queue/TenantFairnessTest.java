@@ -2,6 +2,7 @@ package io.raftqueue.internal.engine.queue;
 
 import static io.raftqueue.internal.engine.queue.StateWithLog.body;
 import static io.raftqueue.internal.engine.queue.StateWithLog.ofTenant;
+import static io.raftqueue.internal.engine.queue.TestCommands.deliveries;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.model.command.Command;
@@ -218,8 +219,7 @@ class TenantFairnessTest {
         }
 
         Delivery lease() {
-            return StateWithLog.deliveries(
-                            node.apply(new DeliveryCommand.Lease("q", 1, 0, 0, 7, null, true, epochMillis)))
+            return deliveries(node.apply(new DeliveryCommand.Lease("q", 1, 0, 0, 7, null, true, epochMillis)))
                     .get(0);
         }
 

@@ -3,8 +3,6 @@ package io.raftqueue.internal.engine.queue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.base.wire.WireReader;
-import io.raftqueue.internal.base.wire.WireWriter;
-import io.raftqueue.internal.engine.packed.Image;
 import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.HexFormat;
@@ -16,13 +14,6 @@ import org.junit.jupiter.api.Test;
 
 @Tag("deterministic")
 class TenantKeysTest {
-    private static byte[] bytes(TenantKeys keys) {
-        var image = new Image(copied -> {});
-        keys.write(image);
-        var out = new WireWriter(64);
-        image.writeTo(out);
-        return out.toByteArray();
-    }
 
     @Test
     void countsFollowTheKeysWithinOneGenerationAndSurviveSnapshots() {
@@ -41,9 +32,9 @@ class TenantKeysTest {
             IntStream.range(0, expired).forEach(i -> exact.remove());
             keys.removeOldest(expired);
             restored.removeOldest(expired);
-            restored = TenantKeys.read(new WireReader("keys", bytes(restored)), exact.size());
+            restored = TenantKeys.read(new WireReader("keys", Images.bytesOf(restored::write)), exact.size());
 
-            assertThat(bytes(restored)).isEqualTo(bytes(keys));
+            assertThat(Images.bytesOf(restored::write)).isEqualTo(Images.bytesOf(keys::write));
             for (String tenant : List.of("", "large0", "large1", "large2")) {
                 assertThat(keys.count(tenant) - Collections.frequency(exact, tenant))
                         .isBetween(-256L, 256L);
@@ -61,7 +52,7 @@ class TenantKeysTest {
         var keys = new TenantKeys(3);
         IntStream.range(0, 1_024).forEach(i -> keys.add("a"));
 
-        assertThat(HexFormat.of().formatHex(bytes(keys)))
+        assertThat(HexFormat.of().formatHex(Images.bytesOf(keys::write)))
                 .isEqualTo("04800200000301c1e188cb02800202c1e188cb02800203c1e188cb02800204c1e188cb028002010161");
     }
 }

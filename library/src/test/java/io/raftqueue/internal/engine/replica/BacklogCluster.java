@@ -77,7 +77,7 @@ final class BacklogCluster {
         for (int i = 0; i < 4 * segments; i++) {
             scenario.awaitResult(send(BALLAST, "b".repeat(3_900)));
         }
-        scenario.awaitResult(scenario.submit(scenario.leader(), new Command.Take(BALLAST, 100), 60));
+        scenario.apply(scenario.leader(), new Command.Take(BALLAST, 100), 60);
     }
 
     /** Lets each running member write a snapshot. */
@@ -144,10 +144,7 @@ final class BacklogCluster {
 
     /** Returns the first file of this kind. */
     static String file(SimulatedMember member, String prefix, String suffix) {
-        return member.disk.list().stream()
-                .filter(name -> name.startsWith(prefix) && name.endsWith(suffix))
-                .findFirst()
-                .orElseThrow();
+        return member.disk.list(prefix, suffix).get(0);
     }
 
     /** The simulation restarts a member after an I/O error without listing it among the stops. */

@@ -73,6 +73,7 @@ class BootstrapScenariosTest {
         assertSingleCluster(scenario);
     }
 
+    /** A node that bootstrapped by mistake must not acknowledge a message that it will later discard. */
     @Test
     void mistakenBootstrapNodeAwaitsProbeResponse() {
         NodeScenario scenario = grownCluster(2);

@@ -1,5 +1,10 @@
 package io.raftqueue.internal.engine.replica;
 
+import static io.raftqueue.internal.engine.queue.TestCommands.ackOf;
+import static io.raftqueue.internal.engine.queue.TestCommands.deadLetterQueue;
+import static io.raftqueue.internal.engine.queue.TestCommands.deliveries;
+import static io.raftqueue.internal.engine.queue.TestCommands.nackOf;
+import static io.raftqueue.internal.engine.queue.TestCommands.rejectionOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -20,7 +25,6 @@ import io.raftqueue.internal.engine.replica.capacity.HeapCapacity;
 import io.raftqueue.internal.model.command.AckWithResults;
 import io.raftqueue.internal.model.command.ClientCommand;
 import io.raftqueue.internal.model.command.Command;
-import io.raftqueue.internal.model.command.ConfigureOptions;
 import io.raftqueue.internal.model.command.DeliveryCommand;
 import io.raftqueue.internal.model.command.DeliveryCommand.Delivery;
 import io.raftqueue.internal.model.command.MessageBody;
@@ -36,7 +40,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -111,8 +114,8 @@ class CapacityScenariosTest {
     void retriesOfEveryKindGetTheirFirstAnswerInAFullHeapAndOnAFullDisk() {
         useSmallDisks();
         restart(scenario.followers().get(0), 5 * SMALL_HEAP);
-        var delayed = new OutgoingMessage(body(8, null, null), 60_000, -1);
-        apply(new Command.Send("source", body(8, null, null)));
+        var delayed = new OutgoingMessage(body(8), 60_000, -1);
+        apply(new Command.Send("source", body(8)));
         var leased = (Result.Leased) apply(new DeliveryCommand.Lease("source", 1, 0, 0, 7));
         List<Command> sends = List.of(
                 keyed(100),
@@ -144,18 +147,12 @@ class CapacityScenariosTest {
 
         RaftQueueException refusal = fill(() -> {
             if (apply(new DeliveryCommand.Lease("q", 1, 0, 0, 7)) instanceof Result.Leased leased) {
-                apply(new DeliveryCommand.Nack(
-                        "q",
-                        leased.queueUid(),
-                        List.of(new Delivery(leased.firstId(), leased.entry())),
-                        DeliveryCommand.NackType.REJECT,
-                        0,
-                        null));
+                apply(rejectionOf("q", leased));
             }
             if (scenario.leader().core.capacity.usages.of("q").disk() > SPACE * 3 / 4) {
                 scenario.advance(1); // only a measurement shows the overhead of the simulation's tiny segments
             }
-            return new Command.Send("q", body(50_000, null, null));
+            return new Command.Send("q", body(50_000));
         });
 
         assertThat(refusal.errorCause()).isEqualTo(ErrorCause.of(ErrorCode.QUEUE_DISK_FULL, "q"));
@@ -163,7 +160,7 @@ class CapacityScenariosTest {
         assertThat(scenario.leader().core.state().stats("q").bytes()).isZero();
         assertThat(scenario.leader().core.capacity.usages.of("q").disk()).isGreaterThan(SPACE * 3 / 4);
         scenario.advance(2);
-        assertThat(refusal(new Command.Send("other", body(1_000, null, null)))).isNull();
+        assertThat(refusal(new Command.Send("other", body(1_000)))).isNull();
         assertEveryMemberNames("queue q takes");
     }
 
@@ -174,17 +171,15 @@ class CapacityScenariosTest {
         scenario.advance(2);
         List<Command> acks = new ArrayList<>();
         for (int i = 0; i < 60; i++) {
-            apply(new Command.Send("q", body(8, null, null)));
+            apply(new Command.Send("q", body(8)));
             var leased = (Result.Leased) apply(new DeliveryCommand.Lease("q", 1, 0, 600_000, 7));
-            var ack = new DeliveryCommand.Ack(
-                    "q", leased.queueUid(), List.of(new Delivery(leased.firstId(), leased.entry())));
-            acks.add(new AckWithResults(ack, List.of(0), List.of(body(SPACE / 40, null, null))));
+            acks.add(new AckWithResults(ackOf("q", leased), List.of(0), List.of(body(SPACE / 40))));
         }
 
         acks.stream().map(ack -> submit(scenario.leader(), ack)).toList().forEach(scenario::awaitResult);
         scenario.advance(2);
 
-        assertThat(refusal(new Command.Send("other", body(1_000, null, null)))).isNull();
+        assertThat(refusal(new Command.Send("other", body(1_000)))).isNull();
         assertThat(scenario.leader().core.capacity.usages.of("q").resultDisk()).isGreaterThan(SPACE * 3 / 4);
     }
 
@@ -196,7 +191,7 @@ class CapacityScenariosTest {
         for (int sent = 0; sent < 28; sent++) {
             scenario.nodes.members.forEach(member -> member.diskBusyUntil = Long.MAX_VALUE);
             scenario.advance(1);
-            assertThat(refusal(new Command.Send("q", body(SPACE / 40, null, null))))
+            assertThat(refusal(new Command.Send("q", body(SPACE / 40))))
                     .as("with %d of 40 parts of the space used", sent)
                     .isNull();
             for (SimulatedMember member : scenario.nodes.members) {
@@ -211,17 +206,13 @@ class CapacityScenariosTest {
     void ackThatSendsIsNotRefusedForItsResult() {
         useSmallDisks();
         apply(new Command.Configure("source", Map.of(Setting.KEEP_OUTCOMES, 600_000L)));
-        apply(new Command.Send("source", body(8, null, null)));
+        apply(new Command.Send("source", body(8)));
         var leased = (Result.Leased) apply(new DeliveryCommand.Lease("source", 1, 0, 600_000, 7));
-        fill(() -> new Command.Send("q", body(20_000, null, null)));
-        var ack = new SendingCommand.AckAndSend(
-                "source",
-                leased.queueUid(),
-                new Delivery(leased.firstId(), leased.entry()),
-                List.of(new SendingCommand.TargetedSend("other", body(8, null, null))));
+        fill(() -> new Command.Send("q", body(20_000)));
+        var ack = ackAndSend(leased);
 
-        assertThat(refusal(new Command.Send("other", body(8, null, null)))).isNull();
-        assertThat(refusal(new AckWithResults(ack, List.of(0), List.of(body(200_000, null, null)))))
+        assertThat(refusal(new Command.Send("other", body(8)))).isNull();
+        assertThat(refusal(new AckWithResults(ack, List.of(0), List.of(body(200_000)))))
                 .isNull();
     }
 
@@ -230,15 +221,11 @@ class CapacityScenariosTest {
     @Tag("gate")
     void acksThatSendAreSplitIntoBatchesByTheSizeOfTheirResults() {
         List<Command> acks = new ArrayList<>();
-        MessageBody result = body(1_000_000, null, null);
+        MessageBody result = body(1_000_000);
         for (int i = 0; i < 70; i++) {
-            apply(new Command.Send("source", body(8, null, null)));
+            apply(new Command.Send("source", body(8)));
             var leased = (Result.Leased) apply(new DeliveryCommand.Lease("source", 1, 0, 600_000, 7));
-            var ack = new SendingCommand.AckAndSend(
-                    "source",
-                    leased.queueUid(),
-                    new Delivery(leased.firstId(), leased.entry()),
-                    List.of(new SendingCommand.TargetedSend("other", body(8, null, null))));
+            var ack = ackAndSend(leased);
             acks.add(new AckWithResults(ack, List.of(0), List.of(result)));
         }
 
@@ -268,8 +255,7 @@ class CapacityScenariosTest {
         scenario.followers().forEach(member -> member.disk.capacity(100L * SPACE));
         scenario.advance(2);
 
-        assertThat(refusal(new Command.Send("q", body(SPACE / 100 * 98, null, null))))
-                .isNull();
+        assertThat(refusal(new Command.Send("q", body(SPACE / 100 * 98)))).isNull();
     }
 
     /** The retry waits until the member has caught up, and the client's next command overtakes it. */
@@ -283,7 +269,7 @@ class CapacityScenariosTest {
 
         var other = submit(lagging, keyed(900));
         var retry = submit(lagging, new ClientCommand(1, 1, 0, send));
-        var next = submit(lagging, new ClientCommand(1, 1, 1, new Command.Send("q", body(8, null, null))));
+        var next = submit(lagging, new ClientCommand(1, 1, 1, new Command.Send("q", body(8))));
         scenario.step();
         scenario.network = (to, message) -> true;
 
@@ -315,7 +301,7 @@ class CapacityScenariosTest {
         SimulatedMember small = scenario.followers().get(0);
         restart(small, 128 << 20);
 
-        assertThat(refusal(new Command.SendAll("q", Collections.nCopies(26, body(1_000_000, null, null)))))
+        assertThat(refusal(new Command.SendAll("q", Collections.nCopies(26, body(1_000_000)))))
                 .isInstanceOf(MessageTooLargeException.class)
                 .hasMessageContaining(small.name);
     }
@@ -330,7 +316,7 @@ class CapacityScenariosTest {
             var leased = (Result.Leased) apply(new DeliveryCommand.Lease("q", 5, 0, 0, 7));
             List<CompletableFuture<Result>> nacks = new ArrayList<>();
             for (Delivery delivery : deliveries(leased)) {
-                MessageBody note = body(4_000, null, null);
+                MessageBody note = body(4_000);
                 if (progress) {
                     var unused = submit(scenario.leader(), new StoreProgress("q", leased.queueUid(), delivery, note));
                 }
@@ -363,7 +349,7 @@ class CapacityScenariosTest {
         scenario.advance(2);
         var jobs = deliveries(leased).iterator();
 
-        assertThat(fill(() -> new StoreProgress("q", leased.queueUid(), jobs.next(), body(4_000, null, null)))
+        assertThat(fill(() -> new StoreProgress("q", leased.queueUid(), jobs.next(), body(4_000)))
                         .errorCause())
                 .isEqualTo(ErrorCause.of(ErrorCode.QUEUE_DISK_FULL, "q"));
         assertThat(scenario.leader().core.capacity.usages.of("q").disk()).isGreaterThan(WATERMARK / 16);
@@ -378,16 +364,12 @@ class CapacityScenariosTest {
         while (scenario.leader().core.state().stats("q").depth() > 0) {
             var lease = new DeliveryCommand.Lease("q", 1_000, 0, 0, 7);
             var first = (Result.Leased) apply(lease);
-            apply(new DeliveryCommand.Nack(
-                    "q", first.queueUid(), deliveries(first), DeliveryCommand.NackType.RETRY, 0, null));
-            acks.add(new DeliveryCommand.Ack("q", first.queueUid(), deliveries((Result.Leased) apply(lease))));
+            apply(nackOf("q", first, DeliveryCommand.NackType.RETRY, 0, null));
+            acks.add(ackOf("q", (Result.Leased) apply(lease)));
             apply(acks.get(acks.size() - 1));
         }
         List<Command> sends = IntStream.range(0, 3_000)
-                .<Command>mapToObj(i -> new SendEach(
-                        "q",
-                        List.of(new OutgoingMessage(body(8, null, null), -1, -1)),
-                        new SendingCommand.SendMode(true, true, "invocation " + i)))
+                .<Command>mapToObj(i -> retriable("invocation " + i))
                 .toList();
         var sent = sends.stream()
                 .limit(2_999)
@@ -409,15 +391,15 @@ class CapacityScenariosTest {
         assertThat(apply(sends.get(2_999))).isEqualTo(newest);
     }
 
+    private SendingCommand.AckAndSend ackAndSend(Result.Leased leased) {
+        var sends = List.of(new SendingCommand.TargetedSend("other", body(8)));
+        return new SendingCommand.AckAndSend(
+                "source", leased.queueUid(), deliveries(leased).get(0), sends);
+    }
+
     private void sendSmall(String queue, int count, String tenant) {
         apply(new Command.SendAll(
                 queue, Stream.generate(() -> body(8, tenant, null)).limit(count).toList()));
-    }
-
-    private static List<Delivery> deliveries(Result.Leased leased) {
-        return IntStream.range(0, leased.count())
-                .mapToObj(i -> new Delivery(leased.firstId() + i, leased.entry()))
-                .toList();
     }
 
     private void assertEveryMemberNames(String culprit) {
@@ -443,10 +425,7 @@ class CapacityScenariosTest {
         single.awaitResult(submit(node, new Command.Configure("q", 0, 0)));
         HeapCapacity heap = node.core.capacity.heap;
         for (int i = 0; heap.shortage() == null; i++) {
-            var send = new SendEach(
-                    "q",
-                    List.of(new OutgoingMessage(body(8, null, null), -1, -1)),
-                    new SendingCommand.SendMode(true, true, "id" + i));
+            var send = retriable("id" + i);
             single.awaitResult(submit(node, send));
             single.awaitResult(submit(node, new Command.Purge("q")));
         }
@@ -465,7 +444,7 @@ class CapacityScenariosTest {
 
         for (int i = 0; i < 150; i++) {
             var sends = IntStream.range(0, 40)
-                    .mapToObj(n -> new SendingCommand.TargetedSend("q" + n % 4, body(8, null, null)))
+                    .mapToObj(n -> new SendingCommand.TargetedSend("q" + n % 4, body(8)))
                     .toList();
             assertThat(refusal(new SendingCommand.SendMany("q0", sends)))
                     .as("send %d", i)
@@ -479,31 +458,24 @@ class CapacityScenariosTest {
     void deadLettersStayInTheirQueueWhileTheDeadLetterQueueHasUsedUpItsShare() {
         useSmallDisks();
         apply(new Command.Configure("dead", 0, 0));
-        apply(new Command.Configure(
-                "q",
-                Map.of(),
-                new ConfigureOptions(ConfigureOptions.Precondition.NONE, "dead", Map.of(), Set.of(), 0)));
-        apply(new Command.Send("neighbor", body(2_000, null, null)));
+        apply(deadLetterQueue("q", "dead"));
+        apply(new Command.Send("neighbor", body(2_000)));
 
         for (int refusals = 0; refusals < 3; ) {
-            if (refusal(new Command.Send("q", body(20_000, null, null))) != null) {
+            if (refusal(new Command.Send("q", body(20_000))) != null) {
                 scenario.advance(
                         ++refusals < 3 ? 1 : 0); // space that is freed after the last one would let the moves resume
                 continue;
             }
             refusals = 0;
-            var leased = (Result.Leased) apply(new DeliveryCommand.Lease("q", 1, 0, 0, 7));
-            var delivery = new DeliveryCommand.Delivery(leased.firstId(), leased.entry());
-            apply(new DeliveryCommand.Nack(
-                    "q", leased.queueUid(), List.of(delivery), DeliveryCommand.NackType.REJECT, 0, null));
-            IntStream.range(0, 10).forEach(step -> scenario.step());
+            apply(rejectionOf("q", (Result.Leased) apply(new DeliveryCommand.Lease("q", 1, 0, 0, 7))));
+            scenario.step(10);
         }
 
         Supplier<Integer> unmoved =
                 () -> scenario.leader().core.state.get().stats("q").deliveries().dead();
         assertThat(unmoved.get()).isPositive();
-        assertThat(refusal(new Command.Send("neighbor", body(1_000, null, null))))
-                .isNull();
+        assertThat(refusal(new Command.Send("neighbor", body(1_000)))).isNull();
         apply(new Command.Purge("dead"));
         scenario.within(20, () -> unmoved.get() == 0);
     }
@@ -513,11 +485,8 @@ class CapacityScenariosTest {
     void deadLettersOfTenantsStayInTheirQueueWhileTheDeadLetterQueueHasUsedUpItsShareOfTheHeap() {
         restart(scenario.followers().get(0), SMALL_HEAP);
         apply(new Command.Configure("dead", 0, 0));
-        apply(new Command.Configure(
-                "q",
-                Map.of(),
-                new ConfigureOptions(ConfigureOptions.Precondition.NONE, "dead", Map.of(), Set.of(), 0)));
-        apply(new Command.Send("neighbor", body(8, null, null)));
+        apply(deadLetterQueue("q", "dead"));
+        apply(new Command.Send("neighbor", body(8)));
         Supplier<Command> ofNewTenants = () -> new Command.SendAll(
                 "q",
                 Stream.generate(() -> body(8, "t" + number, null)).limit(40).toList());
@@ -525,14 +494,9 @@ class CapacityScenariosTest {
         while (refusal(ofNewTenants.get()) == null) {
             for (Result part : apply(new DeliveryCommand.Lease("q", 40, 0, 0, 7, null, true, 0))
                     .parts()) {
-                var leased = (Result.Leased) part;
-                List<Delivery> deliveries = IntStream.range(0, leased.count())
-                        .mapToObj(i -> new Delivery(leased.firstId() + i, leased.entry()))
-                        .toList();
-                apply(new DeliveryCommand.Nack(
-                        "q", leased.queueUid(), deliveries, DeliveryCommand.NackType.REJECT, 0, null));
+                apply(rejectionOf("q", (Result.Leased) part));
             }
-            IntStream.range(0, 10).forEach(step -> scenario.step());
+            scenario.step(10);
         }
         scenario.advance(1);
 
@@ -564,15 +528,23 @@ class CapacityScenariosTest {
     }
 
     private JoinOutcome join(SimulatedMember joiner) {
-        var outcome = scenario.requestChange(scenario.leader(), PeerMessage.Admin.Kind.JOIN, joiner, 60);
-        scenario.within(60, outcome::isDone);
-        return outcome.join();
+        return scenario.awaitChange(scenario.leader(), PeerMessage.Admin.Kind.JOIN, joiner, 60)
+                .join();
     }
 
     /** The simulation's checks identify a message by its first eight bytes. */
     private MessageBody body(int bytes, String tenant, String key) {
         byte[] payload = ByteBuffer.allocate(bytes).putLong(++number).array();
         return new MessageBody(payload, "", tenant == null ? Map.of() : Map.of(ReservedHeaders.TENANT, tenant), 0, key);
+    }
+
+    private MessageBody body(int bytes) {
+        return body(bytes, null, null);
+    }
+
+    private SendEach retriable(String retryId) {
+        var mode = new SendingCommand.SendMode(true, true, retryId);
+        return new SendEach("q", List.of(new OutgoingMessage(body(8), -1, -1)), mode);
     }
 
     private SendEach keyed(int count) {

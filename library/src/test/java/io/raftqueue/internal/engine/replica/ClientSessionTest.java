@@ -10,7 +10,6 @@ import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.OverloadedException;
 import io.raftqueue.StorageFullException;
-import io.raftqueue.internal.engine.consensus.RaftMessage.AppendRequest;
 import io.raftqueue.internal.engine.log.MessageRange;
 import io.raftqueue.internal.engine.net.PeerMessage.Forward;
 import io.raftqueue.internal.engine.queue.BatchResult;
@@ -111,7 +110,7 @@ class ClientSessionTest {
     /** A receipt names a message and a log entry, so an entry that leased it twice would give out one receipt twice. */
     @Test
     void noBatchCanLeaseAMessageTwice() {
-        node.receiveFromLeader(core, new AppendRequest(1, 0, 0, 1, 0, List.of(IsolatedCore.configuration(1, true))));
+        node.receiveCommitted(core, IsolatedCore.configuration(1, true));
         Command lease = new DeliveryCommand.Lease("q", 1, 0, 0, 7);
         Command instant = new DeliveryCommand.Lease("q", 1, 0, DeliveryCommand.Lease.INSTANT, 7);
         Command makeReady = new ClientCommand(1, 1, 0, new DeliveryCommand.MakeReady("q", 1));
@@ -243,12 +242,12 @@ class ClientSessionTest {
     @Test
     void batchesUseCommonFormatLevel() {
         node.formatLevel = 1;
-        node.receiveFromLeader(core, new AppendRequest(1, 0, 0, 1, 0, List.of(IsolatedCore.configuration(1, true))));
+        node.receiveCommitted(core, IsolatedCore.configuration(1, true));
         send("a", SECOND);
         session.pump(0);
         node.formatLevel = CommandCodec.LEVEL_5;
         node.advance(core, 20);
-        node.receiveFromLeader(core, new AppendRequest(1, 1, 1, 2, 0, List.of(IsolatedCore.configuration(2, true))));
+        node.receiveCommitted(core, IsolatedCore.configuration(2, true));
         send("b", SECOND);
         session.pump(0);
         assertThat(forwarded).extracting(CommandBatch::level).containsExactly(1, 5);
@@ -257,12 +256,12 @@ class ClientSessionTest {
     /** In the second release some commands had format level 2 or 3, so an old log may contain such batches. */
     @Test
     void queuedCommandWaitsForLevelOfNewMember() {
-        node.receiveFromLeader(core, new AppendRequest(1, 0, 0, 1, 0, List.of(IsolatedCore.configuration(1, true))));
+        node.receiveCommitted(core, IsolatedCore.configuration(1, true));
         assertThat(core.membership.formatLevel()).isEqualTo(CommandCodec.LEVEL);
         open = false;
         submit(new DeliveryCommand.Lease("orders", 1, 0, 0, 7), new CompletableFuture<>(), SECOND);
         node.formatLevel = 0; // the level of a member that has just joined is unknown
-        node.receiveFromLeader(core, new AppendRequest(1, 1, 1, 2, 0, List.of(IsolatedCore.threeVoters(2))));
+        node.receiveCommitted(core, IsolatedCore.threeVoters(2));
         open = true;
         session.pump(0);
         assertThat(forwarded)

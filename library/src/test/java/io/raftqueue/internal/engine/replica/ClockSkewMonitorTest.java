@@ -29,10 +29,7 @@ class ClockSkewMonitorTest {
     private long index = 2;
 
     ClockSkewMonitorTest() {
-        node.receiveFromLeader(
-                core,
-                new AppendRequest(
-                        1, 0, 0, 2, 0, List.of(IsolatedCore.configuration(1, false), IsolatedCore.voters(2))));
+        node.receiveCommitted(core, IsolatedCore.configuration(1, false), IsolatedCore.voters(2));
     }
 
     private long millis() {
@@ -119,7 +116,7 @@ class ClockSkewMonitorTest {
     /** The node samples its peers one after the other, so at first it only knows that two clocks differ. */
     @Test
     void nodeDetectsItsOwnSkew() {
-        node.receiveFromLeader(core, new AppendRequest(1, 2, 1, 3, 0, List.of(IsolatedCore.threeVoters(3))));
+        node.receiveCommitted(core, IsolatedCore.threeVoters(3));
         var clocks = new ClockSkewMonitor();
         for (int second = 0; second < 60; second++) {
             node.advance(core, 1_000);

@@ -5,14 +5,12 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.internal.base.time.Clock;
-import io.raftqueue.internal.engine.consensus.RaftMessage.AppendRequest;
 import io.raftqueue.internal.engine.consensus.RaftMessage.Heartbeat;
 import io.raftqueue.internal.engine.net.PeerMessage.MemberState;
 import io.raftqueue.internal.engine.net.PeerMessage.Presence;
 import io.raftqueue.internal.engine.replica.status.ClusterEventLog;
 import io.raftqueue.internal.engine.replica.status.PublishedStatus;
 import io.raftqueue.internal.model.spi.VoterStatus;
-import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -52,10 +50,7 @@ class ClusterEventLogTest {
 
     /** Makes the node a member and delivers heartbeats from its leader, node01, for ten seconds. */
     private void followLeader() {
-        node.receiveFromLeader(
-                core,
-                new AppendRequest(
-                        1, 0, 0, 2, 0, List.of(IsolatedCore.configuration(1, false), IsolatedCore.voters(2))));
+        node.receiveCommitted(core, IsolatedCore.configuration(1, false), IsolatedCore.voters(2));
         pass(10, true);
     }
 

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.replica;
 
+import static io.raftqueue.internal.engine.replica.IsolatedCore.configuration;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -68,14 +69,7 @@ class ClusterIdentityTest {
         node.advance(core, 1_000);
         assertThat(joinRequests()).isPositive();
         node.receiveFromLeader(
-                core,
-                new AppendRequest(
-                        1,
-                        0,
-                        0,
-                        0,
-                        0,
-                        List.of(IsolatedCore.configuration(1, false), IsolatedCore.configuration(2, true))));
+                core, new AppendRequest(1, 0, 0, 0, 0, List.of(configuration(1, false), configuration(2, true))));
         for (int i = 0; i < 10; i++) {
             node.advance(core, 400);
             node.receiveFromLeader(core, new Heartbeat(1, i, 1, 0));
@@ -101,12 +95,12 @@ class ClusterIdentityTest {
     @Test
     void configurationBeforeJoinIsNotARemoval() {
         ReplicaCore core = node.start(new Begin.Join("app1:3001"));
-        node.receiveFromLeader(core, new AppendRequest(1, 0, 0, 1, 0, List.of(IsolatedCore.configuration(1, false))));
+        node.receiveCommitted(core, configuration(1, false));
         assertThat(node.status(core).removed()).isFalse();
         assertThat(node.status(core).notReady()).containsExactly("catching up: not a member yet, applied 1");
-        node.receiveFromLeader(core, new AppendRequest(1, 1, 1, 2, 0, List.of(IsolatedCore.configuration(2, true))));
+        node.receiveCommitted(core, configuration(2, true));
         assertThat(node.status(core).removed()).isFalse();
-        node.receiveFromLeader(core, new AppendRequest(1, 2, 1, 3, 0, List.of(IsolatedCore.configuration(3, false))));
+        node.receiveCommitted(core, configuration(3, false));
         assertThat(node.status(core).removed()).isTrue();
         assertThat(node.status(core).notReady().toString()).contains("removed from cluster");
     }
@@ -115,7 +109,7 @@ class ClusterIdentityTest {
     @Test
     void learnerReportsMissingLeader() {
         ReplicaCore core = node.start(new Begin.AwaitJoin());
-        node.receiveFromLeader(core, new AppendRequest(1, 0, 0, 1, 0, List.of(IsolatedCore.configuration(1, true))));
+        node.receiveCommitted(core, configuration(1, true));
         assertThat(node.status(core).notReady()).containsExactly("catching up: a learner, applied 1");
         node.advance(core, 5_000);
         assertThat(node.status(core).notReady())
@@ -139,10 +133,7 @@ class ClusterIdentityTest {
                         0,
                         commitIndex,
                         0,
-                        List.of(
-                                IsolatedCore.configuration(1, false),
-                                IsolatedCore.configuration(2, true),
-                                IsolatedCore.configuration(3, false))));
+                        List.of(configuration(1, false), configuration(2, true), configuration(3, false))));
     }
 
     /** Until the removal is committed, the others may still need this node. */
@@ -168,8 +159,7 @@ class ClusterIdentityTest {
         node.receive(restarted, removalNotice());
         assertThat(node.status(restarted).removed()).isTrue();
         assertThat(node.membersChanged).isEqualTo(notifications + 1);
-        node.receiveFromLeader(
-                restarted, new AppendRequest(1, 3, 1, 4, 0, List.of(IsolatedCore.configuration(4, true))));
+        node.receiveCommitted(restarted, configuration(4, true));
         assertThat(node.status(restarted).removed()).as("added again").isFalse();
     }
 
@@ -177,7 +167,7 @@ class ClusterIdentityTest {
     @Test
     void removedVoterCampaignsOnlyWhileNoLeaderRejectsIt() {
         ReplicaCore core = node.start(new Begin.Join("app1:3001"));
-        var entries = List.of(IsolatedCore.voters(1), IsolatedCore.configuration(2, false));
+        var entries = List.of(IsolatedCore.voters(1), configuration(2, false));
         node.receiveFromLeader(core, new AppendRequest(1, 0, 0, 1, 0, entries));
         node.advance(core, 3_000);
         assertThat(preVoteRequests()).isPositive();
@@ -217,13 +207,13 @@ class ClusterIdentityTest {
     @Test
     void rejectionIsClearedWhenEntriesArrive() {
         ReplicaCore core = node.start(new Begin.Join("app1:3001"));
-        node.receiveFromLeader(core, new AppendRequest(1, 0, 0, 1, 0, List.of(IsolatedCore.voters(1))));
+        node.receiveCommitted(core, IsolatedCore.voters(1));
         node.receive(
                 core,
                 new AdminResponse(
                         MembershipRequests.SELF_JOIN_REQUEST_ID, AdminResponse.Status.CONFLICT, "stop one of them"));
         assertThat(core.membership.cluster().joinProblem().text()).contains("stop one of them");
-        node.receiveFromLeader(core, new AppendRequest(1, 1, 1, 2, 0, List.of(IsolatedCore.voters(2))));
+        node.receiveCommitted(core, IsolatedCore.voters(2));
         assertThat(core.membership.cluster().joinProblem()).isNull();
     }
 

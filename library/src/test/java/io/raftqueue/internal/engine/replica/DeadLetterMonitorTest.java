@@ -1,12 +1,13 @@
 package io.raftqueue.internal.engine.replica;
 
+import static io.raftqueue.internal.engine.queue.TestCommands.rejectionOf;
+import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.startStandalone;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.internal.engine.replica.runtime.Replica;
-import io.raftqueue.internal.engine.replica.runtime.ReplicasFixture;
 import io.raftqueue.internal.engine.replica.status.DeadLetterMonitor;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.DeliveryCommand;
@@ -36,8 +37,7 @@ class DeadLetterMonitorTest {
     /** The worker may have been an HTTP client or may have died, so nothing else would report the dead letter. */
     @Test
     void runningNodeLogsDeadLetter(@TempDir Path directory) {
-        String address = ReplicasFixture.freeAddresses(1).get(0);
-        try (Replica replica = ReplicasFixture.start("node01", directory, new Begin.Standalone(), address, List.of())) {
+        try (Replica replica = startStandalone("node01", directory)) {
             await().until(() -> replica.status().ready());
             List<String> logged = new ArrayList<>();
             await().until(
@@ -56,11 +56,7 @@ class DeadLetterMonitorTest {
     private static void reject(Replica replica) {
         submit(replica, new Command.Send("orders", new MessageBody(new byte[9], "text/plain", Map.of(), 1, null)));
         var leased = (Result.Leased) submit(replica, new DeliveryCommand.Lease("orders", 1, 0, 0, 7));
-        var delivery = new DeliveryCommand.Delivery(leased.firstId(), leased.entry());
-        submit(
-                replica,
-                new DeliveryCommand.Nack(
-                        "orders", leased.queueUid(), List.of(delivery), DeliveryCommand.NackType.REJECT, -1, null));
+        submit(replica, rejectionOf("orders", leased));
     }
 
     private static ReplicatedQueueStats stats(int dead, long total) {

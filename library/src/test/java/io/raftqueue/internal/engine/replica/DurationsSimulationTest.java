@@ -116,7 +116,7 @@ class DurationsSimulationTest {
     }
 
     private void stopAll(int seconds) {
-        List.copyOf(scenario.nodes.members).forEach(m -> scenario.nodes.crash(m, false));
+        scenario.killAll();
         scenario.advance(seconds);
         List.copyOf(scenario.nodes.members).forEach(scenario.nodes::start);
         scenario.awaitLeader();

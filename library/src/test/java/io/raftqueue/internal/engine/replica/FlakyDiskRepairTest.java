@@ -37,9 +37,7 @@ class FlakyDiskRepairTest {
     }
 
     private List<String> segments() {
-        return member.disk.list().stream()
-                .filter(name -> name.startsWith("log-") && name.endsWith(".seg"))
-                .toList();
+        return member.disk.list("log-", ".seg");
     }
 
     private void assertWhole() {
@@ -64,7 +62,7 @@ class FlakyDiskRepairTest {
         scenario.within(60, () -> damage().files() > 0);
 
         for (int queue = 0; queue < BacklogCluster.QUEUES; queue++) {
-            scenario.awaitResult(scenario.submit(member, new Command.Purge("q" + queue), 5));
+            scenario.apply(member, new Command.Purge("q" + queue), 5);
         }
         cluster.awaitHealthy();
         assertThat(member.disk.list()).doesNotContain(snapshot, itsSegment);
@@ -79,7 +77,7 @@ class FlakyDiskRepairTest {
         // The cache can hold the table, but is too small to pin it.
         cluster.nodes.logOptions = new LogOptions(16 << 10, 4 << 10, 1_400, 0, 0, 0, true);
         restart();
-        var taken = (Result.Taken) scenario.awaitResult(scenario.submit(member, new Command.Take("q0", 1), 5));
+        var taken = (Result.Taken) scenario.apply(member, new Command.Take("q0", 1), 5);
         assertThat(member.core.log.body(taken.bodyQueue(), 1)).isNotNull();
         String snapshot = file(member, "snapshot-", ".snap");
         member.disk.readFaults().fail(Operation.READ, snapshot);

@@ -57,6 +57,13 @@ final class Fleet {
         assertThat(voters()).hasSize(target);
     }
 
+    /** Returns three voters and this many standbys, all ready. */
+    static Fleet withStandbys(boolean withList, int standbys) {
+        var fleet = new Fleet(1, 3, withList);
+        fleet.awaitReady(fleet.add(standbys));
+        return fleet;
+    }
+
     SimulatedMember node(int slot) {
         return nodes.members.get(slot);
     }

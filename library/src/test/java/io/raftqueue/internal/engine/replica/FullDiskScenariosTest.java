@@ -1,11 +1,13 @@
 package io.raftqueue.internal.engine.replica;
 
+import static io.raftqueue.internal.engine.queue.TestCommands.ackOf;
+import static io.raftqueue.internal.engine.queue.TestCommands.deadLetterQueue;
+import static io.raftqueue.internal.engine.queue.TestCommands.rejectionOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.StorageFullException;
 import io.raftqueue.internal.engine.log.LogOptions;
 import io.raftqueue.internal.model.command.Command;
-import io.raftqueue.internal.model.command.ConfigureOptions;
 import io.raftqueue.internal.model.command.DeliveryCommand;
 import io.raftqueue.internal.model.command.MessageBody;
 import io.raftqueue.internal.model.command.Result;
@@ -13,9 +15,7 @@ import io.raftqueue.internal.model.command.SendingCommand;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.stream.IntStream;
-import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -100,10 +100,7 @@ class FullDiskScenariosTest {
     void deadLettersThatFillTheDiskLeaveRoomForASmallQueue() {
         start(1);
         apply(new Command.Configure("dead", 0, 0));
-        apply(new Command.Configure(
-                "scans",
-                Map.of(),
-                new ConfigureOptions(ConfigureOptions.Precondition.NONE, "dead", Map.of(), Set.of(), 0)));
+        apply(deadLetterQueue("scans", "dead"));
         apply(new Command.Send("orders", body(2_000)));
 
         for (int refusals = 0; refusals < 3; ) {
@@ -162,14 +159,7 @@ class FullDiskScenariosTest {
         long waiting = scenario.leader().core.state().stats(queue).depth();
         for (long done = 0; done < waiting; ) {
             var leased = (Result.Leased) apply(new DeliveryCommand.Lease(queue, 5, 0, 0, 7));
-            List<DeliveryCommand.Delivery> deliveries = LongStream.range(0, leased.count())
-                    .mapToObj(i -> new DeliveryCommand.Delivery(leased.firstId() + i, leased.entry()))
-                    .toList();
-            apply(
-                    done < waiting * rejectedPercent / 100
-                            ? new DeliveryCommand.Nack(
-                                    queue, leased.queueUid(), deliveries, DeliveryCommand.NackType.REJECT, 0, null)
-                            : new DeliveryCommand.Ack(queue, leased.queueUid(), deliveries));
+            apply(done < waiting * rejectedPercent / 100 ? rejectionOf(queue, leased) : ackOf(queue, leased));
             done += leased.count();
         }
     }
@@ -184,6 +174,6 @@ class FullDiskScenariosTest {
     }
 
     private Result apply(Command command) {
-        return scenario.awaitResult(scenario.submit(scenario.leader(), command, 20));
+        return scenario.apply(scenario.leader(), command, 20);
     }
 }

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.replica;
 
+import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.startStandalone;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -12,7 +13,6 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.SendOptions;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.engine.replica.runtime.Replica;
-import io.raftqueue.internal.engine.replica.runtime.ReplicasFixture;
 import io.raftqueue.internal.engine.replica.status.FullQueueMonitor;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.MessageBody;
@@ -42,9 +42,8 @@ class FullQueueMonitorTest {
 
     @Test
     void runningNodeLogsFullQueueOnce(@TempDir Path directory) {
-        String address = ReplicasFixture.freeAddresses(1).get(0);
         var send = new Command.Send("orders", new MessageBody(new byte[9], "text/plain", Map.of(), 1, null));
-        try (Replica replica = ReplicasFixture.start("node01", directory, new Begin.Standalone(), address, List.of())) {
+        try (Replica replica = startStandalone("node01", directory)) {
             submit(replica, new Command.Configure("orders", Map.of(Setting.MAX_MESSAGES, 2L)));
             await().until(() -> replica.status().ready());
             List<String> logged = new ArrayList<>();

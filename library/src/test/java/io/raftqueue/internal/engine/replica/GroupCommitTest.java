@@ -3,7 +3,6 @@ package io.raftqueue.internal.engine.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.NodeOptions.Begin;
-import io.raftqueue.internal.engine.consensus.RaftMessage.AppendRequest;
 import io.raftqueue.internal.engine.net.PeerMessage.Forward;
 import io.raftqueue.internal.engine.replica.call.ClientSession;
 import io.raftqueue.internal.engine.replica.call.ClientSession.Submission;
@@ -57,8 +56,7 @@ class GroupCommitTest {
 
         /** @param reportedFsync 0 to hide the disk's speed from the session, which then holds no batch for it */
         Node(long reportedFsync) {
-            member.receiveFromLeader(
-                    core, new AppendRequest(1, 0, 0, 1, 0, List.of(IsolatedCore.configuration(1, true))));
+            member.receiveCommitted(core, IsolatedCore.configuration(1, true));
             session = new CoreSessionHost(core) {
                 @Override
                 public boolean canForward() {

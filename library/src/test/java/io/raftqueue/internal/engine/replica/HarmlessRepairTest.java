@@ -63,9 +63,7 @@ class HarmlessRepairTest {
     }
 
     private List<String> files(String prefix) {
-        return member.disk.list().stream()
-                .filter(name -> name.startsWith(prefix))
-                .toList();
+        return member.disk.list(prefix, "");
     }
 
     private void assertWhole() {
@@ -128,7 +126,7 @@ class HarmlessRepairTest {
         assertThat(files("log-")).containsAll(segments.subList(0, segments.size() - 1)); // the last was empty
 
         for (int queue = 0; queue < BacklogCluster.QUEUES; queue++) {
-            scenario.awaitResult(scenario.submit(member, new Command.Purge("q" + queue), 5));
+            scenario.apply(member, new Command.Purge("q" + queue), 5);
         }
         cluster.awaitHealthy();
         assertThat(files("snapshot-")).hasSize(1);
@@ -187,7 +185,7 @@ class HarmlessRepairTest {
     private void sendEvents(String queue) {
         for (int id = 1; id <= EVENTS; id++) {
             var body = new MessageBody(("event " + id + ".".repeat(2_800)).getBytes(ISO_8859_1), "", Map.of(), 0, null);
-            scenario.awaitResult(scenario.submit(scenario.leader(), new Command.Send(queue, body), 60));
+            scenario.apply(scenario.leader(), new Command.Send(queue, body), 60);
         }
         cluster.snapshot();
     }
@@ -198,7 +196,7 @@ class HarmlessRepairTest {
         var subscribers = IntStream.range(0, SUBSCRIBERS)
                 .mapToObj(i -> Subscriptions.subscriber("s" + i, false))
                 .toList();
-        scenario.awaitResult(scenario.submit(member, new Subscribe("events", subscribers, true, 1), 5));
+        scenario.apply(member, new Subscribe("events", subscribers, true, 1), 5);
         sendEvents("events");
         scenario.advance(10);
         cluster.nodes.members.forEach(this::restart);
@@ -218,8 +216,7 @@ class HarmlessRepairTest {
                 .isGreaterThan(250 << 10);
 
         for (int i = 0; i < SUBSCRIBERS; i++) {
-            var taken =
-                    (Result.Taken) scenario.awaitResult(scenario.submit(member, new Command.Take("s" + i, EVENTS), 5));
+            var taken = (Result.Taken) scenario.apply(member, new Command.Take("s" + i, EVENTS), 5);
             for (int id = 1; id <= EVENTS; id++) {
                 assertThat(member.core.log.body(taken.bodyQueue(), id))
                         .asString(ISO_8859_1)
@@ -245,7 +242,7 @@ class HarmlessRepairTest {
         long uid = member.core.state().stats("s0").uid();
         assertThatThrownBy(() -> member.core.log.body(uid, 9)).isInstanceOf(MissingBodiesException.class);
 
-        scenario.awaitResult(scenario.submit(member, new Command.Take("s0", EVENTS), 2));
+        scenario.apply(member, new Command.Take("s0", EVENTS), 2);
         assertThat(member.core.log.body(uid, 9)).asString(ISO_8859_1).contains("event 9.");
     }
 

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.replica;
 
+import static io.raftqueue.internal.engine.queue.TestCommands.sendCopies;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.engine.replica.runtime.ReplicasFixture;
@@ -7,7 +8,6 @@ import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.DeliveryCommand;
 import io.raftqueue.internal.model.command.SendingCommand;
 import io.raftqueue.internal.model.command.Setting;
-import java.util.Collections;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -29,7 +29,7 @@ class IdleBacklogTest {
     private void fill(String queue, Map<Setting, Long> settings) {
         run(new Command.Configure(queue, settings));
         var message = new SendingCommand.OutgoingMessage(ReplicasFixture.body("a"), -1, -1);
-        run(new SendingCommand.SendEach(queue, Collections.nCopies(100, message)));
+        run(sendCopies(queue, 100, message));
     }
 
     /** A busy member ticks 100 times a second. */
@@ -67,7 +67,7 @@ class IdleBacklogTest {
         scenario.advance(2);
         SimulatedMember node = scenario.leader();
         var old = new SendingCommand.OutgoingMessage(ReplicasFixture.body("a"), HOUR, -1);
-        run(new SendingCommand.SendEach(NodeScenario.QUEUE, Collections.nCopies(2_500, old)));
+        run(sendCopies(NodeScenario.QUEUE, 2_500, old));
         scenario.sendInTurn(node, 3, 1 << 20, 30);
         run(new Command.Take(NodeScenario.QUEUE, 3));
         node.disk.fsyncLatency(() -> FSYNC_MILLIS * SimulatedNodes.MILLI);

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.replica;
 
+import static io.raftqueue.internal.engine.queue.TestCommands.sendCopies;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.engine.consensus.ConsensusOptions;
@@ -13,7 +14,6 @@ import io.raftqueue.internal.model.command.DeliveryCommand;
 import io.raftqueue.internal.model.command.SendingCommand;
 import io.raftqueue.internal.model.command.Setting;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -66,12 +66,12 @@ class IdleMemberTest {
     }
 
     private void run(SimulatedMember member, Command command) {
-        scenario.awaitResult(scenario.submit(member, command, 30));
+        scenario.apply(member, command, 30);
     }
 
     private void send(SimulatedMember member, int count, long delayMillis) {
         var message = new SendingCommand.OutgoingMessage(ReplicasFixture.body("a"), delayMillis, -1);
-        run(member, new SendingCommand.SendEach(QUEUE, Collections.nCopies(count, message)));
+        run(member, sendCopies(QUEUE, count, message));
     }
 
     /** Returns how long after the next deadline of a message the leader applies an entry, having slept until then. */

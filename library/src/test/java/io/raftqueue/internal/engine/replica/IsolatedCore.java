@@ -10,6 +10,7 @@ import io.raftqueue.internal.engine.consensus.Entry;
 import io.raftqueue.internal.engine.consensus.InternalEntryCodec;
 import io.raftqueue.internal.engine.consensus.Member;
 import io.raftqueue.internal.engine.consensus.RaftMessage;
+import io.raftqueue.internal.engine.consensus.RaftMessage.AppendRequest;
 import io.raftqueue.internal.engine.consensus.SimulatedEngine;
 import io.raftqueue.internal.engine.log.DataDirectory;
 import io.raftqueue.internal.engine.log.LogOptions;
@@ -152,6 +153,13 @@ public final class IsolatedCore {
                 core,
                 new PeerMessage.Consensus(
                         new io.raftqueue.internal.engine.consensus.Envelope(CLUSTER, LEADER, SELF, message)));
+    }
+
+    /** Delivers entries of the leader's first term, which follow the last one delivered, and commits them. */
+    void receiveCommitted(ReplicaCore core, Entry... entries) {
+        long previous = entries[0].index() - 1;
+        long commit = previous + entries.length;
+        receiveFromLeader(core, new AppendRequest(1, previous, Math.min(previous, 1), commit, 0, List.of(entries)));
     }
 
     void receive(ReplicaCore core, PeerMessage message) {

@@ -46,13 +46,9 @@ class JobSimulationTest {
     @Test
     void prioritiesNamesLimitsAndMovesHoldUnderFaults() {
         NodeCampaign campaign = NodeCampaign.run(FIRST_SEED, SCHEDULES, this::schedule);
-        System.out.printf(
-                "with jobs: %s; %d moved, %d replaced, %d repeated, %d overtook others%n",
-                campaign.summary(), moved, replaced, repeated, overtaken);
-        if (campaign.failure != null) {
-            System.out.println(NodeCampaign.explain(campaign.failure, this::schedule));
-        }
-        assertThat(campaign.failure).isNull();
+        String counts = "%d moved, %d replaced, %d repeated, %d overtook others"
+                .formatted(moved, replaced, repeated, overtaken);
+        campaign.assertNoViolation("with jobs, " + counts, this::schedule);
         assertThat(List.of(moved, replaced, repeated, overtaken)).allMatch(count -> count > 0);
     }
 
@@ -64,15 +60,14 @@ class JobSimulationTest {
         NodeScenario scenario = new NodeScenario(3);
         SimulatedMember follower = scenario.followers().get(0);
         var body = new MessageBody(new byte[1], "text/plain", Map.of(), 0, null);
-        scenario.awaitResult(
-                scenario.submit(follower, new Command.Configure("q", Map.of(Setting.RATE_MESSAGES, perSecond)), 30));
+        scenario.apply(follower, new Command.Configure("q", Map.of(Setting.RATE_MESSAGES, perSecond)), 30);
         List<CompletableFuture<Result>> takes = new ArrayList<>();
         follower.arrivals = queue -> {
             takes.add(new CompletableFuture<>());
             follower.submitInNextBatch(new Command.Take(queue, 1_000), takes.get(takes.size() - 1), 30_000_000_000L);
         };
-        scenario.awaitResult(scenario.submit(
-                follower, new Command.SendAll("q", Collections.nCopies((int) (2L * seconds * perSecond), body)), 30));
+        scenario.apply(
+                follower, new Command.SendAll("q", Collections.nCopies((int) (2L * seconds * perSecond), body)), 30);
 
         scenario.advance(seconds);
 

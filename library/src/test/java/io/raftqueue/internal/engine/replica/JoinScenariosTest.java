@@ -30,6 +30,11 @@ class JoinScenariosTest {
     @TempDir
     Path directory;
 
+    private static void assertConflict(String text, RaftNode via, String id, String address) {
+        assertRejected(
+                Reason.CONFLICT, text, () -> via.join(id, address, TIMEOUT).join());
+    }
+
     @Test
     void joinAddsWaitingNodeAndIsIdempotent() throws Exception {
         try (var cluster = new ClusterFixture(directory, 2)) {
@@ -69,26 +74,22 @@ class JoinScenariosTest {
                         "no RaftQueue node responds at " + cluster.raftAddress(5),
                         () -> via.join("node05", cluster.raftAddress(5), Duration.ofMillis(900))
                                 .join());
-                assertRejected(
-                        Reason.CONFLICT,
+                assertConflict(
                         "the node at " + cluster.raftAddress(3) + " is node03, not node07",
-                        () -> via.join("node07", cluster.raftAddress(3), TIMEOUT)
-                                .join());
-                assertRejected(
-                        Reason.CONFLICT,
+                        via,
+                        "node07",
+                        cluster.raftAddress(3));
+                assertConflict(
                         "the node at " + cluster.raftAddress(3) + " is node03, not node02",
-                        () -> via.join("node02", cluster.raftAddress(3), TIMEOUT)
-                                .join());
-                assertRejected(
-                        Reason.CONFLICT,
-                        "belongs to cluster",
-                        () -> via.join("node04", cluster.raftAddress(4), TIMEOUT)
-                                .join());
-                assertRejected(
-                        Reason.CONFLICT,
+                        via,
+                        "node02",
+                        cluster.raftAddress(3));
+                assertConflict("belongs to cluster", via, "node04", cluster.raftAddress(4));
+                assertConflict(
                         "the node at " + cluster.raftAddress(2) + " is node02, not node09",
-                        () -> via.join("node09", cluster.raftAddress(2), TIMEOUT)
-                                .join());
+                        via,
+                        "node09",
+                        cluster.raftAddress(2));
                 assertThat(configurationIndex(via)).isEqualTo(before);
             }
             assertThat(foreign.status().members()).hasSize(1);
@@ -144,10 +145,11 @@ class JoinScenariosTest {
             RaftNode first = cluster.bootstrap();
             cluster.startAt(2, builder -> builder.awaitJoin());
             String alias = cluster.raftAddress(2).replace("localhost", "127.0.0.1");
-            assertRejected(
-                    Reason.CONFLICT,
+            assertConflict(
                     "node02 responds at " + alias + ", but advertises " + cluster.raftAddress(2),
-                    () -> first.join("node02", alias, TIMEOUT).join());
+                    first,
+                    "node02",
+                    alias);
             assertThat(voters(first)).isEqualTo(1);
         }
     }
@@ -171,12 +173,12 @@ class JoinScenariosTest {
                         .toString()
                         .contains("node02 is a member at " + cluster.raftAddress(2)));
                 assertThat(voters(first)).isEqualTo(2);
-                assertRejected(
-                        Reason.CONFLICT,
+                assertConflict(
                         "node02 is a member at " + cluster.raftAddress(2) + ", and runs there: give the node at "
                                 + cluster.raftAddress(3) + " another id and an empty directory",
-                        () -> first.join("node02", cluster.raftAddress(3), TIMEOUT)
-                                .join());
+                        first,
+                        "node02",
+                        cluster.raftAddress(3));
             }
         }
     }

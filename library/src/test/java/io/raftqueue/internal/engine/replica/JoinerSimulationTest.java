@@ -123,17 +123,11 @@ class JoinerSimulationTest {
     void joinerThatStoresButDoesNotApplyNeverVotes() {
         long stuckAt = storeBacklog(100) - 1;
         joiner.sendsReports = true;
-        scenario.nodes.interceptor = e ->
+        scenario.nodes.rewriteMessages(e ->
                 e.message() instanceof PeerMessage.MemberReport && e.senderId().equals(joiner.name)
-                        ? new PeerMessage.Envelope(
-                                e.clusterId(),
-                                e.sender(),
-                                e.senderId(),
-                                e.senderAddress(),
-                                e.target(),
-                                new PeerMessage.MemberReport(
-                                        CommandCodec.LEVEL, stuckAt, 1L << 40, PeerMessage.MemberReport.MAX_BYTES))
-                        : e;
+                        ? new PeerMessage.MemberReport(
+                                CommandCodec.LEVEL, stuckAt, 1L << 40, PeerMessage.MemberReport.MAX_BYTES)
+                        : e.message());
         join();
         sendUntil(8, 20, this::votes);
         assertThat(votes()).isFalse();

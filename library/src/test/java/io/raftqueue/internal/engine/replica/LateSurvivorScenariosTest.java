@@ -27,21 +27,16 @@ class LateSurvivorScenariosTest {
         Map<SimulatedMember, SimulatedDisk> backups = new HashMap<>();
         lost.forEach(member -> backups.put(member, member.disk.killed()));
         scenario.sendInTurn(survivor, 50, 100, 30);
-        List.copyOf(scenario.nodes.members).forEach(member -> scenario.nodes.crash(member, false));
+        scenario.killAll();
         scenario.nodes.restored();
         scenario.advance(5);
         for (SimulatedMember member : lost) {
-            member.disk = backups.get(member);
-            member.disk.put("restored", new byte[0]);
-            scenario.nodes.start(member);
+            startFrom(backups.get(member), member);
         }
         scenario.awaitLeader();
-        for (int i = 0; i < sentSince; i++) {
-            scenario.awaitResult(scenario.send(scenario.leader(), 1_000, 30));
-        }
+        scenario.sendInTurn(scenario.leader(), sentSince, 1_000, 30);
         scenario.apply(new Command.Take(NodeScenario.QUEUE, sentSince));
-        scenario.leader().core.snapshots.take();
-        scenario.within(60, () -> scenario.leader().core.log.termAt(10) == -1);
+        scenario.compact(scenario.leader(), 10);
 
         scenario.nodes.start(survivor);
         scenario.advance(30);
@@ -65,22 +60,49 @@ class LateSurvivorScenariosTest {
                 .transferLeadership(survivor.incarnation(), scenario.leader().now());
         scenario.within(30, () -> scenario.leaderOrNull() == survivor);
         scenario.sendInTurn(survivor, 20, 100, 30);
-        List.copyOf(scenario.nodes.members).forEach(member -> scenario.nodes.crash(member, false));
+        scenario.killAll();
         scenario.nodes.restored();
         for (SimulatedMember member : lost) {
             member.wallClockOffset = -1_000_000;
-            member.disk = backups.get(member);
-            member.disk.put("restored", new byte[0]);
-            scenario.nodes.start(member);
+            startFrom(backups.get(member), member);
         }
         scenario.awaitLeader();
-        for (int i = 0; i < 10; i++) {
-            scenario.awaitResult(scenario.send(scenario.leader(), 50, 30));
-        }
+        scenario.sendInTurn(scenario.leader(), 10, 50, 30);
 
         scenario.nodes.start(survivor);
         scenario.advance(30);
 
         assertThat(scenario.nodes.stops).singleElement().asString().contains("restored from older copies");
+    }
+
+    /** A member's disk was replaced after its backup was taken, so the cluster no longer counts the old directory's vote. */
+    @Test
+    void survivorReportsThatRestoredPeerHasNoVote() {
+        NodeScenario scenario = new NodeScenario(3);
+        SimulatedMember replaced = scenario.followers().get(0);
+        SimulatedMember survivor = scenario.followers().get(1);
+        SimulatedDisk backup = replaced.disk.killed();
+        replaced.wipe();
+        scenario.nodes.start(replaced);
+        scenario.within(
+                60,
+                () -> survivor.core.consensus.configuration().voters().size() == 3
+                        && survivor.core.consensus.member(replaced.incarnation()) != null);
+        scenario.killAll();
+        scenario.nodes.restored();
+
+        startFrom(backup, replaced);
+        scenario.nodes.start(survivor);
+        scenario.advance(30);
+
+        assertThat(scenario.leaderOrNull()).isNull();
+        assertThat(survivor.core.membership.cluster().joinProblem().text())
+                .contains(replaced.name + " at " + replaced.address, "has no vote", "newer backup");
+    }
+
+    private static void startFrom(SimulatedDisk backup, SimulatedMember member) {
+        member.disk = backup;
+        member.disk.put("restored", new byte[0]);
+        member.nodes.start(member);
     }
 }

@@ -75,7 +75,7 @@ class LeaderDiskSpaceScenariosTest {
 
     private Result.Taken sendAndTake(SimulatedMember at) {
         assertThat(scenario.awaitResult(scenario.send(at, 2_000, 20))).isInstanceOf(Result.Sent.class);
-        return (Result.Taken) scenario.awaitResult(scenario.submit(at, new Command.Take(NodeScenario.QUEUE, 1), 20));
+        return (Result.Taken) scenario.apply(at, new Command.Take(NodeScenario.QUEUE, 1), 20);
     }
 
     /** A nearly full disk reclaims taken messages quickly, but not before the caller has read them. */

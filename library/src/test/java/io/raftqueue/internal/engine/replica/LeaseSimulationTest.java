@@ -27,11 +27,7 @@ class LeaseSimulationTest {
     @Tag("gate")
     void leasesAreExclusiveAndNothingIsDuplicatedOrLost() {
         NodeCampaign c = NodeCampaign.run(FIRST_SEED, SCHEDULES, this::schedule);
-        System.out.println("with workers: " + c.summary() + "; " + tally);
-        if (c.failure != null) {
-            System.out.println(NodeCampaign.explain(c.failure, this::schedule));
-        }
-        assertThat(c.failure).isNull();
+        c.assertNoViolation("with workers, " + tally, this::schedule);
         assertThat(tally.expired).isPositive();
         assertThat(tally.rewritten).isPositive();
     }

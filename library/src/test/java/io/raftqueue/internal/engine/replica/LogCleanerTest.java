@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.replica;
 
+import static io.raftqueue.internal.engine.queue.TestCommands.sendCopies;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.model.command.Command;
@@ -29,7 +30,7 @@ class LogCleanerTest {
         SimulatedMember node = scenario.leader();
         var reminder = new SendingCommand.OutgoingMessage(body(1), 1_000_000, -1);
         for (int sent = 0; sent < REMINDERS; sent += 1_000) {
-            apply(node, new SendingCommand.SendEach("jobs", Collections.nCopies(1_000, reminder)));
+            apply(node, sendCopies("jobs", 1_000, reminder));
         }
         for (int round = 0; round < 10; round++) {
             apply(node, new Command.SendAll("jobs", Collections.nCopies(10, body(10_000))));
@@ -66,6 +67,6 @@ class LogCleanerTest {
     }
 
     private void apply(SimulatedMember node, Command command) {
-        scenario.awaitResult(scenario.submit(node, command, 20));
+        scenario.apply(node, command, 20);
     }
 }

@@ -32,7 +32,7 @@ class LogSyncTest {
     void startFollowerWithACall() {
         node.fsyncs = fsyncs::add;
         core = node.start(new Begin.Join("app1:3001"));
-        node.receiveFromLeader(core, new AppendRequest(1, 0, 0, 1, 0, List.of(IsolatedCore.threeVoters(1))));
+        node.receiveCommitted(core, IsolatedCore.threeVoters(1));
         long deadline = node.now + TIMEOUT.toNanos();
         var call = new Submission(new Command.Purge("q"), new CompletableFuture<>(), late -> {}, deadline, node.now);
         assertThat(core.calls.admit(call)).isTrue();

@@ -2,14 +2,12 @@ package io.raftqueue.internal.engine.replica;
 
 import static io.raftqueue.internal.node.ClusterFixture.awaitVoters;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.MembershipException;
 import io.raftqueue.NodeListener;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
-import io.raftqueue.RaftQueueException;
 import io.raftqueue.internal.engine.replica.offline.DataFiles;
 import io.raftqueue.internal.node.ClusterFixture;
 import io.raftqueue.internal.node.TestTransport;
@@ -150,25 +148,6 @@ class LostDirectoryScenariosTest {
             awaitVoters(cluster.node(1), 3);
             cluster.node(1).awaitReady(TIMEOUT);
             assertThat(cluster.queue(1).poll()).isEqualTo("kept");
-        }
-    }
-
-    /** A node that bootstrapped by mistake must not acknowledge a message that it will later discard. */
-    @Test
-    void mistakenBootstrapAcknowledgesNoSends() throws Exception {
-        try (var cluster = new ClusterFixture(directory, 3)) {
-            RaftNode first = cluster.bootstrap();
-            cluster.startAt(2, builder -> builder.join(cluster.raftAddress(1)));
-            cluster.startAt(3, builder -> builder.join(cluster.raftAddress(1)));
-            // The others can elect a leader only if the last promotion has reached them.
-            awaitVoters(cluster.node(2), 3);
-            awaitVoters(cluster.node(3), 3);
-            awaitVoters(first, 3);
-            cluster.kill(1);
-            wipe(cluster.directory(1));
-            cluster.awaitLeader();
-            cluster.startAt(1, builder -> builder.bootstrap());
-            assertThatThrownBy(() -> cluster.queue(1).send("to nobody")).isInstanceOf(RaftQueueException.class);
         }
     }
 

@@ -1,9 +1,9 @@
 package io.raftqueue.internal.engine.replica;
 
+import static io.raftqueue.internal.engine.queue.TestCommands.nackOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.engine.replica.runtime.ReplicasFixture;
-import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.DeliveryCommand;
 import io.raftqueue.internal.model.command.Result;
 import io.raftqueue.internal.model.command.SendingCommand;
@@ -18,17 +18,9 @@ class MachineSleepTest {
 
     private NodeScenario scenario = new NodeScenario(1);
 
-    private Result apply(Command command) {
-        return scenario.apply(command);
-    }
-
     private void send(String queue, long delay, long timeToLive) {
         var message = new SendingCommand.OutgoingMessage(ReplicasFixture.body("a"), delay, timeToLive);
-        apply(new SendingCommand.SendEach(queue, List.of(message)));
-    }
-
-    private int take(String queue) {
-        return ((Result.Taken) apply(new Command.Take(queue, 10))).count();
+        scenario.apply(new SendingCommand.SendEach(queue, List.of(message)));
     }
 
     private void stepClock(long millis, int secondsAfter) {
@@ -41,13 +33,13 @@ class MachineSleepTest {
         send("reports", 2 * HOUR, -1);
         send("codes", -1, 300_000);
         send("jobs", -1, -1);
-        apply(new DeliveryCommand.Lease("jobs", 1, 0, 300_000, 5, null));
+        scenario.apply(new DeliveryCommand.Lease("jobs", 1, 0, 300_000, 5, null));
 
         stepClock(8 * HOUR, 12);
 
-        assertThat(take("reports")).isEqualTo(1);
-        assertThat(take("codes")).as("a message with a TTL").isEqualTo(1);
-        assertThat(take("jobs")).as("a leased message").isZero();
+        assertThat(scenario.take("reports", 10)).isEqualTo(1);
+        assertThat(scenario.take("codes", 10)).as("a message with a TTL").isEqualTo(1);
+        assertThat(scenario.take("jobs", 10)).as("a leased message").isZero();
     }
 
     @Test
@@ -56,10 +48,10 @@ class MachineSleepTest {
 
         stepClock(5 * HOUR, 2);
         stepClock(3 * HOUR, 40);
-        assertThat(take("reports")).isZero();
+        assertThat(scenario.take("reports", 10)).isZero();
         scenario.advance(20);
 
-        assertThat(take("reports")).isEqualTo(1);
+        assertThat(scenario.take("reports", 10)).isEqualTo(1);
     }
 
     @Test
@@ -69,7 +61,7 @@ class MachineSleepTest {
         send("reports", HOUR, -1);
         scenario.advance(12);
 
-        assertThat(take("reports")).isEqualTo(1);
+        assertThat(scenario.take("reports", 10)).isEqualTo(1);
     }
 
     @Test
@@ -79,7 +71,7 @@ class MachineSleepTest {
         stepClock(8 * HOUR, 5);
         stepClock(-8 * HOUR, 15);
 
-        assertThat(take("reports")).isZero();
+        assertThat(scenario.take("reports", 10)).isZero();
     }
 
     @Test
@@ -89,7 +81,7 @@ class MachineSleepTest {
         stepClock(-8 * HOUR, 15);
         stepClock(8 * HOUR, 15);
 
-        assertThat(take("reports")).isZero();
+        assertThat(scenario.take("reports", 10)).isZero();
     }
 
     @Test
@@ -99,17 +91,15 @@ class MachineSleepTest {
 
         stepClock(8 * HOUR, 15);
 
-        assertThat(take("reports")).isZero();
+        assertThat(scenario.take("reports", 10)).isZero();
     }
 
     private Result.Leased lease(long millis) {
-        return (Result.Leased) apply(new DeliveryCommand.Lease("jobs", 1, 0, millis, 5, null));
+        return (Result.Leased) scenario.apply(new DeliveryCommand.Lease("jobs", 1, 0, millis, 5, null));
     }
 
     private void retryInAnHour(Result.Leased leased) {
-        var delivery = new DeliveryCommand.Delivery(leased.firstId(), leased.entry());
-        apply(new DeliveryCommand.Nack(
-                "jobs", leased.queueUid(), List.of(delivery), DeliveryCommand.NackType.RETRY, HOUR, null));
+        scenario.apply(nackOf("jobs", leased, DeliveryCommand.NackType.RETRY, HOUR, null));
     }
 
     @Test
@@ -123,7 +113,7 @@ class MachineSleepTest {
         retryInAnHour(expired);
         scenario.advance(12);
 
-        assertThat(take("jobs")).isZero();
+        assertThat(scenario.take("jobs", 10)).isZero();
     }
 
     @Test
@@ -135,6 +125,6 @@ class MachineSleepTest {
 
         stepClock(8 * HOUR, 12);
 
-        assertThat(take("jobs")).isEqualTo(1);
+        assertThat(scenario.take("jobs", 10)).isEqualTo(1);
     }
 }

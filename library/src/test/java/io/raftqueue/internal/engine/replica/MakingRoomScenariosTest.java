@@ -43,7 +43,7 @@ class MakingRoomScenariosTest {
     private void send(int count) {
         for (int i = 0; i < count; i++) {
             var body = new MessageBody(payload(++messages), "", Map.of(), 0, null);
-            scenario.awaitResult(scenario.submit(leader, new Command.Send(BACKLOG, body), 60));
+            scenario.apply(leader, new Command.Send(BACKLOG, body), 60);
         }
     }
 
@@ -67,11 +67,10 @@ class MakingRoomScenariosTest {
         send(missedMessages);
         for (int i = 0; i < 3; i++) {
             var body = new MessageBody(payload(0), "", Map.of(), 0, null);
-            scenario.awaitResult(scenario.submit(leader, new Command.Send("traffic", body), 60));
-            scenario.awaitResult(scenario.submit(leader, new Command.Take("traffic", 1), 60));
+            scenario.apply(leader, new Command.Send("traffic", body), 60);
+            scenario.apply(leader, new Command.Take("traffic", 1), 60);
         }
-        leader.core.snapshots.take();
-        scenario.within(60, () -> leader.core.log.termAt(held) == -1);
+        scenario.compact(leader, held);
     }
 
     private boolean hasCaughtUp() {
@@ -145,16 +144,10 @@ class MakingRoomScenariosTest {
     }
 
     private void letThirdReportDamage() {
-        scenario.nodes.interceptor = e ->
+        scenario.nodes.rewriteMessages(e ->
                 e.message() instanceof PeerMessage.MemberReport && e.senderId().equals(third.name)
-                        ? new PeerMessage.Envelope(
-                                e.clusterId(),
-                                e.sender(),
-                                e.senderId(),
-                                e.senderAddress(),
-                                e.target(),
-                                new PeerMessage.Damaged())
-                        : e;
+                        ? new PeerMessage.Damaged()
+                        : e.message());
         scenario.advance(2);
         assertThat(leader.core.membership.damage().isVoterDamagedBesides(lagging.incarnation()))
                 .isTrue();

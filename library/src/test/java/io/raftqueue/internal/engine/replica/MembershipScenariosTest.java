@@ -1,9 +1,7 @@
 package io.raftqueue.internal.engine.replica;
 
 import static io.raftqueue.internal.engine.replica.MembershipAssertions.assertRejected;
-import static io.raftqueue.internal.engine.replica.MembershipAssertions.configurationIndex;
 import static io.raftqueue.internal.node.ClusterFixture.awaitVoters;
-import static io.raftqueue.internal.node.ClusterFixture.voters;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -23,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests removing, re-adding and moving members, on real nodes over loopback. */
+/** Tests removing and re-adding members, on real nodes over loopback. */
 @Timeout(180)
 @Tag("slow")
 class MembershipScenariosTest {
@@ -31,13 +29,6 @@ class MembershipScenariosTest {
 
     @TempDir
     Path directory;
-
-    private static void awaitSilent(RaftNode node, String id, Duration silence) {
-        await().until(() -> node.status().members().stream()
-                .anyMatch(m -> m.id().equals(id)
-                        && m.lastContact() != null
-                        && m.lastContact().compareTo(silence) > 0));
-    }
 
     @Test
     void removedLeaderAndFollowersReportRemoval() throws Exception {
@@ -89,36 +80,6 @@ class MembershipScenariosTest {
     }
 
     @Test
-    void removalThatWouldLoseQuorumIsRejected() throws Exception {
-        try (var cluster = ClusterFixture.started(directory, 3)) {
-            int leader = cluster.awaitLeader();
-            int dead = cluster.follower();
-            cluster.kill(dead);
-            int alive = 6 - leader - dead;
-            RaftNode node = cluster.node(leader);
-            String before = configurationIndex(node);
-            // A member that just died still counts as in contact, and a broken connection shows as three seconds of
-            // silence.
-            awaitSilent(node, ClusterFixture.id(dead), Duration.ofMillis(4_200));
-            assertRejected(
-                    Reason.CONFLICT,
-                    "bring members back first",
-                    () -> node.remove(ClusterFixture.id(alive), false, TIMEOUT).join());
-            assertThat(configurationIndex(node)).isEqualTo(before);
-            node.remove(ClusterFixture.id(dead), false, TIMEOUT).join();
-            awaitVoters(node, 2);
-            cluster.queue(alive).send("goes on");
-
-            // Keep it down until the leader stops trying to notify it.
-            await().pollDelay(Duration.ofMillis(2500)).until(() -> true);
-            RaftNode restarted = cluster.start(dead);
-            await().untilAsserted(() -> assertThat(restarted.status().notReady().toString())
-                    .contains(restarted.id() + " was removed from cluster"));
-            assertThat(voters(node)).isEqualTo(2);
-        }
-    }
-
-    @Test
     void membershipChangesSurviveFailover() throws Exception {
         try (var cluster = new ClusterFixture(directory, 4)) {
             cluster.bootstrap();
@@ -163,23 +124,6 @@ class MembershipScenariosTest {
             for (String expected : List.of("a", "b", "c")) {
                 assertThat(cluster.queue(readded).poll()).isEqualTo(expected);
             }
-        }
-    }
-
-    @Test
-    void memberRestartsAtNewAddress() throws Exception {
-        try (var cluster = new ClusterFixture(directory, 4)) {
-            cluster.bootstrap();
-            cluster.startAt(2, builder -> builder.join(cluster.raftAddress(1)));
-            cluster.startAt(3, builder -> builder.join(cluster.raftAddress(1)));
-            awaitVoters(cluster.node(1), 3);
-            cluster.stop(2);
-            cluster.start(2, builder -> builder.raftAddress(cluster.raftAddress(4)));
-            await().untilAsserted(() -> assertThat(cluster.node(3).status().members())
-                    .anyMatch(m -> m.id().equals("node02") && m.raftAddress().equals(cluster.raftAddress(4))));
-            cluster.node(2).awaitReady(TIMEOUT);
-            cluster.queue(2).send("from the new address");
-            assertThat(cluster.queue(3).poll()).isEqualTo("from the new address");
         }
     }
 }

@@ -1,5 +1,7 @@
 package io.raftqueue.internal.engine.replica;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import com.sun.management.OperatingSystemMXBean;
@@ -183,6 +185,15 @@ final class NodeCampaign {
                 reached,
                 fingerprint,
                 failure == null ? "0" : "1, seed " + failure.seed() + " " + failure.violations());
+    }
+
+    /** Prints the summary, and fails if a schedule had a violation, after printing its shrunk trace. */
+    void assertNoViolation(String name, LongFunction<NodeSchedule> schedule) {
+        System.out.println(name + ": " + summary());
+        if (failure != null) {
+            System.out.println(explain(failure, schedule));
+        }
+        assertThat(failure).isNull();
     }
 
     /** Shrinks the failing schedule and returns its trace. */

@@ -81,6 +81,35 @@ final class NodeScenario {
         return awaitResult(submit(leader(), command, 30));
     }
 
+    /** Runs the cluster until the command, submitted on that member, has its result, which must take less than that time. */
+    Result apply(SimulatedMember at, Command command, long seconds) {
+        return awaitResult(submit(at, command, seconds));
+    }
+
+    /** Takes messages on the leader, and returns their number. */
+    int take(String queue, int max) {
+        return ((Result.Taken) apply(new Command.Take(queue, max))).count();
+    }
+
+    /** Kills the processes of all members. */
+    void killAll() {
+        nodes.members.forEach(member -> nodes.crash(member, false));
+    }
+
+    /** Has the leader write a snapshot, and waits until its log no longer has this entry. */
+    void compact(SimulatedMember leader, long index) {
+        leader.core.snapshots.take();
+        within(60, () -> leader.core.log.termAt(index) == -1);
+    }
+
+    /** Sends a join or remove request to a member, and runs the cluster until it completes, for at most its timeout. */
+    CompletableFuture<JoinOutcome> awaitChange(
+            SimulatedMember via, Admin.Kind kind, SimulatedMember target, int seconds) {
+        CompletableFuture<JoinOutcome> outcome = requestChange(via, kind, target, seconds);
+        within(seconds, outcome::isDone);
+        return outcome;
+    }
+
     /** Sends messages one after the other, each as soon as the last is stored. */
     void sendInTurn(SimulatedMember at, int messages, int bytes, long seconds) {
         for (int i = 0; i < messages; i++) {

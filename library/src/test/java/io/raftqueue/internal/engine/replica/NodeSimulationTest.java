@@ -67,11 +67,7 @@ class NodeSimulationTest {
             return damaged;
         };
         NodeCampaign c = NodeCampaign.run(FIRST_SEED, SCHEDULES / 4, THREADS, schedule);
-        System.out.println(repairs + " repairs in " + c.summary());
-        if (c.failure != null) {
-            System.out.println(NodeCampaign.explain(c.failure, schedule));
-        }
-        assertThat(c.failure).isNull();
+        c.assertNoViolation(repairs + " repairs", schedule);
         assertThat(repairs).hasValueGreaterThanOrEqualTo(SCHEDULES / 8);
     }
 
@@ -82,11 +78,7 @@ class NodeSimulationTest {
         }
         LongFunction<NodeSchedule> schedule = seed -> new NodeSchedule(seed, voters).on(engines.apply(seed));
         NodeCampaign c = NodeCampaign.run(FIRST_SEED, schedules, THREADS, schedule);
-        System.out.println(name + ", " + voters + " voters: " + c.summary());
-        if (c.failure != null) {
-            System.out.println(NodeCampaign.explain(c.failure, schedule));
-        }
-        assertThat(c.failure).isNull();
+        c.assertNoViolation(name + ", " + voters + " voters", schedule);
         if (schedules >= MIN_SCHEDULES_FOR_COVERAGE) {
             assertThat(c.reached(CoverageEvent.TAIL_AT_ELECTION)).isGreaterThanOrEqualTo(schedules / 5);
             assertThat(c.reached(CoverageEvent.MEMBERSHIP_CHANGE)).isGreaterThanOrEqualTo(schedules / 10);
@@ -102,10 +94,7 @@ class NodeSimulationTest {
     void membersWithDamagedLogsForgetNothing() {
         NodeCampaign c =
                 NodeCampaign.run(FIRST_SEED, Math.max(1, SCHEDULES / 4), THREADS, NodeSimulationTest::withDamage);
-        if (c.failure != null) {
-            System.out.println(NodeCampaign.explain(c.failure, NodeSimulationTest::withDamage));
-        }
-        assertThat(c.failure).isNull();
+        c.assertNoViolation("with damaged logs", NodeSimulationTest::withDamage);
     }
 
     private static NodeSchedule withDamage(long seed) {

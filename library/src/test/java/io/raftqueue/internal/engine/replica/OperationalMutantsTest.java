@@ -2,6 +2,7 @@ package io.raftqueue.internal.engine.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.internal.engine.net.PeerMessage;
 import io.raftqueue.internal.engine.net.PeerMessage.AdminResponse;
 import io.raftqueue.internal.engine.net.PeerMessage.Envelope;
 import io.raftqueue.internal.engine.net.PeerMessage.Hello;
@@ -56,7 +57,7 @@ class OperationalMutantsTest {
                 nodes -> nodes.interceptor = e -> e.message() instanceof AdminResponse ? null : e),
         NOBODY_SPEAKS_FOR_THE_OLDER_CLUSTER(
                 OperatorStep.SAME_LINES_AFTER_LOSS,
-                nodes -> nodes.interceptor = OperationalMutantsTest::denyMembership),
+                nodes -> nodes.rewriteMessages(OperationalMutantsTest::denyMembership)),
         MEMBERS_THAT_MOVED_ASK_FOR_NOBODY(
                 OperatorStep.MOVE_ALL,
                 nodes -> nodes.interceptor = e -> e.message() instanceof Hello && e.clusterId() != null ? null : e),
@@ -96,11 +97,11 @@ class OperationalMutantsTest {
         }
     }
 
-    private static Envelope denyMembership(Envelope e) {
+    private static PeerMessage denyMembership(Envelope e) {
         if (!(e.message() instanceof HelloResponse a)) {
-            return e;
+            return e.message();
         }
-        HelloResponse changed = new HelloResponse(
+        return new HelloResponse(
                 a.id(),
                 a.raftAddress(),
                 a.httpAddress(),
@@ -109,7 +110,6 @@ class OperationalMutantsTest {
                 a.leaderId(),
                 a.leaderRaftAddress(),
                 a.probedAddress());
-        return new Envelope(e.clusterId(), e.sender(), e.senderId(), e.senderAddress(), e.target(), changed);
     }
 
     private static void resendAll(SimulatedMember m) {

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.replica;
 
+import static io.raftqueue.internal.engine.queue.TestCommands.ackOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.engine.net.PeerMessage.Admin;
@@ -70,7 +71,7 @@ class OutcomeScenariosTest {
     void limitOfAMemberHoldsWhileItIsDownAndLeavesWithIt() {
         keepOutcomes(60_000);
         SimulatedMember small = scenario.followers().get(0);
-        scenario.awaitResult(scenario.submit(small, new LimitOutcomes("q", 1), 5));
+        scenario.apply(small, new LimitOutcomes("q", 1), 5);
         scenario.nodes.crash(small, false);
         scenario.advance(2);
         assertThat(keptAfterATake()).isZero();
@@ -91,10 +92,9 @@ class OutcomeScenariosTest {
         CompletableFuture<List<StoredOutcome>> takenLater = await(lagging, 2);
 
         scenario.network = (to, message) -> to != lagging;
-        var ack = new DeliveryCommand.Ack(
-                "q", leased.queueUid(), List.of(new DeliveryCommand.Delivery(1, leased.entry())));
+
         MessageBody result = JOB.withHeaders(Map.of("kind", "result"));
-        apply(new AckWithResults(ack, List.of(0), List.of(result)));
+        apply(new AckWithResults(ackOf("q", leased), List.of(0), List.of(result)));
         for (int i = 0; i < 30; i++) {
             scenario.awaitResult(scenario.send(leader, 1_000, 5));
             apply(new Command.Take(NodeScenario.QUEUE, 1));
@@ -121,7 +121,7 @@ class OutcomeScenariosTest {
     }
 
     private Result apply(Command command) {
-        return scenario.awaitResult(scenario.submit(leader, command, 5));
+        return scenario.apply(leader, command, 5);
     }
 
     private long keptAfterATake() {

@@ -36,13 +36,12 @@ class PutBackScenariosTest {
 
     private void send(int... numbers) {
         for (int number : numbers) {
-            scenario.awaitResult(scenario.submit(leader, new Command.Send(NodeScenario.QUEUE, body(number)), 60));
+            scenario.apply(leader, new Command.Send(NodeScenario.QUEUE, body(number)), 60);
         }
     }
 
     private Result.Taken take(int max) {
-        return (Result.Taken)
-                scenario.awaitResult(scenario.submit(scenario.leader(), new Command.Take(NodeScenario.QUEUE, max), 60));
+        return (Result.Taken) scenario.apply(scenario.leader(), new Command.Take(NodeScenario.QUEUE, max), 60);
     }
 
     private void putBack(Result.Taken taken, int... numbers) {
@@ -51,8 +50,7 @@ class PutBackScenariosTest {
             returned.add(new Command.Returned(number, body(number)));
         }
         Command command = new Command.PutBack(NodeScenario.QUEUE, taken.queueUid(), returned);
-        assertThat(scenario.awaitResult(scenario.submit(scenario.leader(), command, 60)))
-                .isEqualTo(new Result.PutBack(numbers.length));
+        assertThat(scenario.apply(scenario.leader(), command, 60)).isEqualTo(new Result.PutBack(numbers.length));
     }
 
     /** Snapshots and reclaims until the log retains only the messages that are still queued. */
@@ -127,8 +125,7 @@ class PutBackScenariosTest {
         scenario.nodes.isolate(follower);
         long held = follower.core.log.lastIndex();
         send(4, 5, 6, 7);
-        leader.core.snapshots.take();
-        scenario.within(60, () -> leader.core.log.termAt(held) == -1);
+        scenario.compact(leader, held);
         assertThat(take).isNotDone();
         scenario.network = (to, message) -> true;
         scenario.nodes.network.heal();

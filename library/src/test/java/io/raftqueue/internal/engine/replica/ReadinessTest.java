@@ -31,8 +31,7 @@ class ReadinessTest {
     private ReplicaCore voter() {
         ReplicaCore core = node.start(new Begin.Join("app1:3001"));
         Entry members = IsolatedCore.voters(2);
-        node.receiveFromLeader(
-                core, new AppendRequest(1, 0, 0, 2, 0, List.of(IsolatedCore.configuration(1, false), members)));
+        node.receiveCommitted(core, IsolatedCore.configuration(1, false), members);
         return core;
     }
 

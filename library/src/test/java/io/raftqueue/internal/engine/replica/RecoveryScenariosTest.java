@@ -38,7 +38,7 @@ class RecoveryScenariosTest {
                 30,
                 () -> survivor.core.log.lastIndex()
                         == scenario.leader().core.log.lastIndex());
-        List.copyOf(scenario.nodes.members).forEach(member -> scenario.nodes.crash(member, false));
+        scenario.killAll();
         scenario.nodes.restored();
         return last;
     }
@@ -54,6 +54,11 @@ class RecoveryScenariosTest {
         survivor.disk = survivor.disk.restarted();
     }
 
+    private void startSurvivor() {
+        scenario.nodes.start(survivor);
+        scenario.within(30, () -> scenario.leaderOrNull() == survivor);
+    }
+
     private long depth(SimulatedMember at) {
         return at.core.state().stats(NodeScenario.QUEUE).depth();
     }
@@ -65,8 +70,7 @@ class RecoveryScenariosTest {
         assertThat(new String(survivor.disk.bytes("FORMAT"), StandardCharsets.US_ASCII))
                 .as("release 0.1 would rejoin the old cluster, so it must reject this format")
                 .isEqualTo("raftqueue-data 2\n");
-        scenario.nodes.start(survivor);
-        scenario.within(30, () -> scenario.leaderOrNull() == survivor);
+        startSurvivor();
 
         assertThat(depth(survivor)).isEqualTo(SENT);
         assertThat(send(survivor)).isGreaterThan(last + 1_000_000);
@@ -77,13 +81,11 @@ class RecoveryScenariosTest {
     void messageIdsJumpOnlyOnce() {
         lastIdBeforeTheLoss();
         recoverSurvivor();
-        scenario.nodes.start(survivor);
-        scenario.within(30, () -> scenario.leaderOrNull() == survivor);
+        startSurvivor();
         long first = send(survivor);
         scenario.within(10, () -> !survivor.disk.list().contains("restored"));
         scenario.nodes.crash(survivor, true);
-        scenario.nodes.start(survivor);
-        scenario.within(30, () -> scenario.leaderOrNull() == survivor);
+        startSurvivor();
 
         assertThat(send(survivor)).isEqualTo(first + 1);
     }
@@ -93,8 +95,7 @@ class RecoveryScenariosTest {
     void wipedMemberRejoinsWithUsualCommandLine() {
         lastIdBeforeTheLoss();
         recoverSurvivor();
-        scenario.nodes.start(survivor);
-        scenario.within(30, () -> scenario.leaderOrNull() == survivor);
+        startSurvivor();
         for (SimulatedMember member : others) {
             member.wipe();
             scenario.nodes.start(member);
@@ -123,8 +124,7 @@ class RecoveryScenariosTest {
         scenario.within(60, () -> survivor.core.log.firstIndex() > 5);
         lastIdBeforeTheLoss();
         recoverSurvivor();
-        scenario.nodes.start(survivor);
-        scenario.within(30, () -> scenario.leaderOrNull() == survivor);
+        startSurvivor();
         SimulatedMember next = others.get(0);
         next.wipe();
         scenario.nodes.start(next);
@@ -138,8 +138,7 @@ class RecoveryScenariosTest {
     void othersWithTheirOldDirectoriesStop() {
         lastIdBeforeTheLoss();
         recoverSurvivor();
-        scenario.nodes.start(survivor);
-        scenario.within(30, () -> scenario.leaderOrNull() == survivor);
+        startSurvivor();
         others.forEach(scenario.nodes::start);
         scenario.advance(20);
 
@@ -157,8 +156,7 @@ class RecoveryScenariosTest {
         SimulatedMember second = others.get(0);
         recover(second.disk, 8);
         second.disk = second.disk.restarted();
-        scenario.nodes.start(survivor);
-        scenario.within(30, () -> scenario.leaderOrNull() == survivor);
+        startSurvivor();
         send(survivor);
         for (int tries = 1; tries <= 2; tries++) {
             second.stopped = false;
@@ -205,8 +203,7 @@ class RecoveryScenariosTest {
                 assertThat(survivor.core.consensus.configuration().members()).hasSize(3);
                 scenario.nodes.crash(survivor, true);
                 recoverSurvivor(); // rerun the recovery command
-                scenario.nodes.start(survivor);
-                scenario.within(30, () -> scenario.leaderOrNull() == survivor);
+                startSurvivor();
             } else {
                 alone++;
             }

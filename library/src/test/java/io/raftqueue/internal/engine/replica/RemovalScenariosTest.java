@@ -11,6 +11,7 @@ import io.raftqueue.NoLeaderException;
 import io.raftqueue.NodeFigure;
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.OutcomeUnknownException;
+import io.raftqueue.internal.engine.consensus.RaftMessage.AppendRequest;
 import io.raftqueue.internal.engine.net.PeerMessage;
 import io.raftqueue.internal.engine.net.PeerMessage.Admin;
 import io.raftqueue.internal.engine.replica.status.PublishedStatus;
@@ -77,8 +78,7 @@ class RemovalScenariosTest {
         SimulatedMember unreachable = four.followers().get(which);
         four.network = (to, message) -> to != unreachable;
 
-        CompletableFuture<JoinOutcome> removal = four.requestChange(leader, Admin.Kind.REMOVE, leader, 10);
-        four.within(10, removal::isDone);
+        var removal = four.awaitChange(leader, Admin.Kind.REMOVE, leader, 10);
 
         assertThat(removal).isCompleted();
         assertThat(members(four.leader())).isEqualTo(3);
@@ -95,8 +95,7 @@ class RemovalScenariosTest {
                 .filter(m -> m != leader && m != unreachable)
                 .forEach(m -> four.nodes.network.cut(m.slot, unreachable.slot));
 
-        CompletableFuture<JoinOutcome> removal = four.requestChange(leader, Admin.Kind.REMOVE, leader, 20);
-        four.within(20, removal::isDone);
+        var removal = four.awaitChange(leader, Admin.Kind.REMOVE, leader, 20);
 
         assertThat(removal).isCompleted();
     }
@@ -129,21 +128,13 @@ class RemovalScenariosTest {
         CompletableFuture<JoinOutcome> removal = scenario.requestChange(leader, Admin.Kind.REMOVE, alive, 10);
         scenario.within(3, removal::isDone);
 
-        assertThat(removal.handle((done, failure) -> failure).join()).hasMessageContaining("bring members back first");
+        MembershipAssertions.assertRejected(Reason.CONFLICT, "bring members back first", removal::join);
         assertThat(members(leader)).isEqualTo(3);
     }
 
-    @Test
-    void removalCancelsPendingJoin() {
-        assertRemovalCancelsJoin(false);
-    }
-
-    @Test
-    void removalCancelsRetriedJoin() {
-        assertRemovalCancelsJoin(true);
-    }
-
-    private void assertRemovalCancelsJoin(boolean dropFirstResponse) {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void removalCancelsPendingJoin(boolean dropFirstResponse) {
         SimulatedMember leader = scenario.leader();
         SimulatedMember via = scenario.followers().get(0);
         SimulatedMember newcomer = scenario.nodes.join(new Begin.AwaitJoin());
@@ -155,8 +146,7 @@ class RemovalScenariosTest {
         CompletableFuture<JoinOutcome> join = scenario.requestChange(via, Admin.Kind.JOIN, newcomer, 30);
         scenario.within(5, () -> members(leader) == 4);
 
-        CompletableFuture<JoinOutcome> removal = scenario.requestChange(leader, Admin.Kind.REMOVE, newcomer, 10);
-        scenario.within(10, removal::isDone);
+        var removal = scenario.awaitChange(leader, Admin.Kind.REMOVE, newcomer, 10);
         scenario.advance(30);
 
         assertThat(removal).isCompleted();
@@ -182,14 +172,12 @@ class RemovalScenariosTest {
                 to != newcomer || message instanceof PeerMessage.Hello || message instanceof PeerMessage.AdminResponse;
         scenario.within(5, () -> members(leader) == 4);
 
-        CompletableFuture<JoinOutcome> removal = scenario.requestChange(leader, Admin.Kind.REMOVE, newcomer, 10);
-        scenario.within(10, removal::isDone);
+        var unused = scenario.awaitChange(leader, Admin.Kind.REMOVE, newcomer, 10);
         scenario.network = (to, message) -> true;
         scenario.advance(10);
         assertThat(members(leader)).isEqualTo(3);
 
-        CompletableFuture<JoinOutcome> rejoin = scenario.requestChange(leader, Admin.Kind.JOIN, newcomer, 10);
-        scenario.within(10, rejoin::isDone);
+        var rejoin = scenario.awaitChange(leader, Admin.Kind.JOIN, newcomer, 10);
         assertThat(rejoin).isCompletedWithValue(JoinOutcome.VOTER);
     }
 
@@ -203,11 +191,8 @@ class RemovalScenariosTest {
         scenario.within(5, join::isDone);
         assertThat(join).isCompletedWithValue(JoinOutcome.CATCHING_UP);
 
-        CompletableFuture<JoinOutcome> removal = scenario.requestChange(leader, Admin.Kind.REMOVE, newcomer, 10);
-        scenario.within(10, removal::isDone);
-        CompletableFuture<JoinOutcome> next =
-                scenario.requestChange(scenario.followers().get(0), Admin.Kind.JOIN, newcomer, 10);
-        scenario.within(10, next::isDone);
+        var unused = scenario.awaitChange(leader, Admin.Kind.REMOVE, newcomer, 10);
+        var next = scenario.awaitChange(scenario.followers().get(0), Admin.Kind.JOIN, newcomer, 10);
 
         assertThat(next.handle((done, failure) -> failure).join())
                 .hasMessageContaining("its removal was asked for after");
@@ -239,8 +224,7 @@ class RemovalScenariosTest {
         scenario.network = (to, message) -> !(message instanceof PeerMessage.Forward);
         CompletableFuture<Result> send = scenario.send(removed, 10, 60);
         scenario.advance(1);
-        CompletableFuture<JoinOutcome> removal = scenario.requestChange(leader, Admin.Kind.REMOVE, removed, 10);
-        scenario.within(10, removal::isDone);
+        var unused = scenario.awaitChange(leader, Admin.Kind.REMOVE, removed, 10);
         scenario.within(3, send::isDone);
 
         assertThat(send.handle((done, failure) -> failure).join())
@@ -276,8 +260,7 @@ class RemovalScenariosTest {
     void nodeJoinsThroughRemovedMember(AfterRemoval afterRemoval) {
         NodeScenario five = new NodeScenario(5);
         SimulatedMember removed = five.followers().get(0);
-        CompletableFuture<JoinOutcome> removal = five.requestChange(five.leader(), Admin.Kind.REMOVE, removed, 10);
-        five.within(10, removal::isDone);
+        var unused = five.awaitChange(five.leader(), Admin.Kind.REMOVE, removed, 10);
         five.advance(1);
         switch (afterRemoval) {
             case THE_LEADER_DIED -> five.nodes.crash(five.leader(), false);
@@ -299,9 +282,7 @@ class RemovalScenariosTest {
     void nodeJoinsThroughMemberUnawareOfItsRemoval() {
         SimulatedMember offline = scenario.followers().get(0);
         scenario.nodes.crash(offline, false);
-        CompletableFuture<JoinOutcome> removal =
-                scenario.requestChange(scenario.leader(), Admin.Kind.REMOVE, offline, 10);
-        scenario.within(10, removal::isDone);
+        var unused = scenario.awaitChange(scenario.leader(), Admin.Kind.REMOVE, offline, 10);
         scenario.advance(5);
         scenario.nodes.start(offline);
 
@@ -315,13 +296,11 @@ class RemovalScenariosTest {
         for (int i = 0; i < 60; i++) {
             scenario.awaitResult(scenario.send(scenario.leader(), 2_000, 10));
         }
-        scenario.awaitResult(scenario.submit(scenario.leader(), new Command.Purge(NodeScenario.QUEUE), 10));
+        scenario.apply(scenario.leader(), new Command.Purge(NodeScenario.QUEUE), 10);
         removed.core.snapshots.take();
         scenario.within(30, () -> removed.core.log.firstIndex() > 1);
         scenario.advance(5);
-        CompletableFuture<JoinOutcome> removal =
-                scenario.requestChange(scenario.leader(), Admin.Kind.REMOVE, removed, 10);
-        scenario.within(10, removal::isDone);
+        var unused = scenario.awaitChange(scenario.leader(), Admin.Kind.REMOVE, removed, 10);
         scenario.advance(1);
         removed.begin = new Begin.Join(scenario.leader().address);
         restart(scenario, removed);
@@ -347,5 +326,33 @@ class RemovalScenariosTest {
 
     private static int members(SimulatedMember leader) {
         return leader.core.consensus.configuration().members().size();
+    }
+
+    @Test
+    void deadLearnerDoesNotBlockNextPromotion() {
+        SimulatedMember leader = scenario.leader();
+        SimulatedMember doomed = scenario.nodes.join(new Begin.AwaitJoin());
+        // The learner catches up before its addition commits, and dies before it can be promoted.
+        scenario.network = (to, message) -> to == leader || to == doomed || !isAppend(message);
+        scenario.requestChange(leader, Admin.Kind.JOIN, doomed, 30);
+        scenario.within(
+                1,
+                () -> leader.core.consensus.followers(leader.now()).stream()
+                        .anyMatch(f -> !f.member().voter() && f.match() > 0));
+        scenario.nodes.crash(doomed, false);
+        scenario.step(120);
+        scenario.network = (to, message) -> true;
+        scenario.within(1, () -> leader.core.consensus.configurationCommitted());
+        assertThat(leader.leads()).isTrue();
+
+        CompletableFuture<JoinOutcome> next =
+                scenario.requestChange(leader, Admin.Kind.JOIN, scenario.nodes.join(new Begin.AwaitJoin()), 30);
+        scenario.within(10, next::isDone);
+
+        assertThat(next).isCompletedWithValue(JoinOutcome.VOTER);
+    }
+
+    private static boolean isAppend(PeerMessage message) {
+        return message instanceof PeerMessage.Consensus c && c.envelope().message() instanceof AppendRequest;
     }
 }

@@ -44,7 +44,7 @@ class RepairScenariosTest {
         for (int id = firstId; id <= lastId; id++) {
             byte[] payload = payload(id).getBytes(StandardCharsets.US_ASCII);
             var body = new MessageBody(payload, "text/plain", Map.of(), 0, null);
-            scenario.awaitResult(scenario.submit(leader, new Command.Send(QUEUE, body), 60));
+            scenario.apply(leader, new Command.Send(QUEUE, body), 60);
         }
     }
 
@@ -104,7 +104,7 @@ class RepairScenariosTest {
                 scenario.submit(follower, new DeliveryCommand.Lease(QUEUE, 1, 0, 600_000, 7), 100);
         scenario.nodes.crash(scenario.followers().get(1), false);
         scenario.awaitResult(scenario.send(follower, 10, 5));
-        scenario.awaitResult(scenario.submit(follower, new Command.Take("other", 1), 5));
+        scenario.apply(follower, new Command.Take("other", 1), 5);
         scenario.advance(3);
         assertThat(impatient)
                 .failsWithin(Duration.ZERO)
@@ -168,9 +168,9 @@ class RepairScenariosTest {
         follower.disk = follower.disk.killed();
         for (int i = 0; i < MESSAGES; i++) {
             var body = new MessageBody(new byte[400], "", Map.of(), 0, null);
-            scenario.awaitResult(scenario.submit(leader, new Command.Send("other", body), 60));
+            scenario.apply(leader, new Command.Send("other", body), 60);
         }
-        scenario.awaitResult(scenario.submit(leader, new Command.Take("other", MESSAGES), 60));
+        scenario.apply(leader, new Command.Take("other", MESSAGES), 60);
         scenario.advance(1);
         discarding.core.snapshots.take();
         scenario.nodes.crash(leader, false);
@@ -239,7 +239,7 @@ class RepairScenariosTest {
         assertThat(leader.core.log.damage().status().bodies()).isOne();
 
         scenario.nodes.toleratesStops = true;
-        var taken = (Result.Taken) scenario.awaitResult(scenario.submit(leader, new Command.Take(QUEUE, 3), 5));
+        var taken = (Result.Taken) scenario.apply(leader, new Command.Take(QUEUE, 3), 5);
         assertThat(leader.core.log.body(taken.bodyQueue(), 2)).isNotNull();
         scenario.nodes.run(leader, () -> leader.core.log.body(taken.bodyQueue(), 3));
         assertThat(scenario.nodes.stops).singleElement().asString().contains("is damaged");

@@ -6,7 +6,6 @@ import io.raftqueue.internal.engine.consensus.RaftMessage;
 import io.raftqueue.internal.engine.net.PeerMessage;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.Result;
-import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -40,8 +39,7 @@ class RestoreMarkerScenariosTest {
             send();
         }
         scenario.apply(new Command.Take(NodeScenario.QUEUE, 20));
-        scenario.leader().core.snapshots.take();
-        scenario.within(60, () -> scenario.leader().core.log.termAt(held) == -1);
+        scenario.compact(scenario.leader(), held);
         long before = send();
 
         scenario.nodes.start(late);
@@ -71,7 +69,7 @@ class RestoreMarkerScenariosTest {
     @Test
     void restartDoesNotRecordRestoreTwice() {
         SimulatedMember restarted = scenario.followers().get(0);
-        List.copyOf(scenario.nodes.members).forEach(member -> scenario.nodes.crash(member, false));
+        scenario.killAll();
         for (SimulatedMember member : scenario.nodes.members) {
             member.disk.put("restored", new byte[0]);
             scenario.nodes.start(member);

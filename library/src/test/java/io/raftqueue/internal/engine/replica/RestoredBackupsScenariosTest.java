@@ -117,28 +117,4 @@ class RestoredBackupsScenariosTest {
             assertThat(received).hasSize(31).startsWith("first", "old 0").endsWith("old 29");
         }
     }
-
-    /** A mistake: the others have moved on, and the restored member has lost writes that it acknowledged. */
-    @Test
-    void backupRestoredBesideLiveMajorityReportsRemedy() throws Exception {
-        try (var cluster = ClusterFixture.started(directory.resolve("live"), 3)) {
-            int follower = cluster.follower();
-            cluster.queue(follower).send("before");
-            cluster.stop(follower);
-            TestFiles.copy(cluster.directory(follower), backup(follower));
-            cluster.start(follower).awaitReady(TIMEOUT);
-            for (int i = 0; i < 30; i++) {
-                cluster.queue(follower).send("after " + i);
-            }
-            cluster.stop(follower);
-            DataFiles.delete(cluster.directory(follower));
-            TestFiles.copy(backup(follower), cluster.directory(follower));
-            cluster.start(follower);
-            await().until(() ->
-                    cluster.node(follower).status().notReady().toString().contains("older copy"));
-            assertThat(cluster.node(follower).status().notReady().toString())
-                    .contains("stop it, and start it with an empty directory");
-            cluster.queue(cluster.awaitLeader()).send("the others go on");
-        }
-    }
 }

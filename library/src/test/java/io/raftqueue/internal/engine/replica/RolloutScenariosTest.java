@@ -1,11 +1,11 @@
 package io.raftqueue.internal.engine.replica;
 
+import static io.raftqueue.internal.engine.replica.Fleet.withStandbys;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.ErrorCode;
 import io.raftqueue.MembershipException;
 import io.raftqueue.internal.engine.net.PeerMessage.Admin;
-import io.raftqueue.internal.engine.net.PeerMessage.Envelope;
 import io.raftqueue.internal.engine.net.PeerMessage.LeaderReport;
 import io.raftqueue.internal.engine.net.PeerMessage.VoterReport;
 import java.time.Duration;
@@ -19,11 +19,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A platform acts on two signals of an instance with the {@code voters} option: that it is ready, and that it has exited. */
 @Tag("deterministic")
 class RolloutScenariosTest {
-    private static Fleet withStandbys(boolean withList, int standbys) {
-        var fleet = new Fleet(1, 3, withList);
-        fleet.awaitReady(fleet.add(standbys));
-        return fleet;
-    }
 
     private static void pause(Fleet fleet, SimulatedMember member, int seconds) {
         member.paused = true;
@@ -70,16 +65,9 @@ class RolloutScenariosTest {
     @Test
     void aLeaderOfRelease070CannotMakeAStandbyReadyBesideADeadVoter() {
         var fleet = new Fleet(1, 3, false);
-        fleet.nodes.interceptor = envelope -> envelope.message() instanceof LeaderReport r
-                ? new Envelope(
-                        envelope.clusterId(),
-                        envelope.sender(),
-                        envelope.senderId(),
-                        envelope.senderAddress(),
-                        envelope.target(),
-                        new LeaderReport(
-                                r.term(), r.index(), r.standbys(), true, r.released(), r.changeMillis(), r.change()))
-                : envelope;
+        fleet.nodes.rewriteMessages(envelope -> envelope.message() instanceof LeaderReport r
+                ? new LeaderReport(r.term(), r.index(), r.standbys(), true, r.released(), r.changeMillis(), r.change())
+                : envelope.message());
         fleet.kill(fleet.node(1));
 
         fleet.awaitReady(fleet.add(1));

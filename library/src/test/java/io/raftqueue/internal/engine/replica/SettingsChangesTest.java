@@ -42,7 +42,7 @@ class SettingsChangesTest {
 
         scenario.awaitResult(scenario.send(follower, 10, 30));
         scenario.awaitResult(scenario.send(follower, 10, 30));
-        scenario.awaitResult(scenario.submit(follower, new Command.Take(NodeScenario.QUEUE, 1), 30));
+        scenario.apply(follower, new Command.Take(NodeScenario.QUEUE, 1), 30);
 
         assertThat(updates).containsExactly(Map.of(NodeScenario.QUEUE, Settings.INITIAL));
     }
@@ -75,11 +75,10 @@ class SettingsChangesTest {
         var skipped = setLimit(follower, "a", 1);
         scenario.within(10, () -> leader.core.state().stats("a") != null);
         long index = leader.core.state().appliedIndex();
-        scenario.awaitResult(scenario.submit(leader, new Command.DeleteQueue("deleted"), 30));
+        scenario.apply(leader, new Command.DeleteQueue("deleted"), 30);
         scenario.sendInTurn(leader, 200, 1_000, 30);
-        scenario.awaitResult(scenario.submit(leader, new Command.DeleteQueue(NodeScenario.QUEUE), 30));
-        leader.core.snapshots.take();
-        scenario.within(60, () -> leader.core.log.termAt(index) == -1);
+        scenario.apply(leader, new Command.DeleteQueue(NodeScenario.QUEUE), 30);
+        scenario.compact(leader, index);
 
         scenario.network = (to, message) -> true;
 

@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -299,6 +300,12 @@ final class SimulatedNodes {
                 leader,
                 requestEnvelope.from(),
                 new PeerMessage.Consensus(response)));
+    }
+
+    /** From now on, each message that is sent is replaced by the result of the function. */
+    void rewriteMessages(Function<PeerMessage.Envelope, PeerMessage> rewrite) {
+        interceptor = e -> new PeerMessage.Envelope(
+                e.clusterId(), e.sender(), e.senderId(), e.senderAddress(), e.target(), rewrite.apply(e));
     }
 
     /** Silently drops all traffic to and from the member. */

@@ -30,10 +30,9 @@ class SlowLinkScenariosTest {
         long held = remote.core.log.lastIndex();
         scenario.nodes.crash(remote, false);
         scenario.sendInTurn(leader, 3, BYTES, 60);
-        scenario.awaitResult(scenario.submit(leader, new Command.Take(NodeScenario.QUEUE, 3), 60));
+        scenario.apply(leader, new Command.Take(NodeScenario.QUEUE, 3), 60);
         fill();
-        leader.core.snapshots.take();
-        scenario.within(60, () -> leader.core.log.termAt(held) == -1);
+        scenario.compact(leader, held);
         remote.start();
     }
 

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.replica;
 
+import static io.raftqueue.internal.engine.queue.TestCommands.sendCopies;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
@@ -7,7 +8,6 @@ import io.raftqueue.internal.engine.replica.status.PublishedStatus;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.MessageBody;
 import io.raftqueue.internal.model.command.SendingCommand;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -23,7 +23,7 @@ class SnapshotsOnBusyDiskTest {
     private void send(SimulatedMember at, String queue, int count) {
         MessageBody body = new MessageBody(new byte[1_000], "application/octet-stream", Map.of(), 0, null);
         for (int i = 0; i < count; i++) {
-            scenario.awaitResult(scenario.submit(at, new Command.Send(queue, body), 20));
+            scenario.apply(at, new Command.Send(queue, body), 20);
         }
     }
 
@@ -54,8 +54,7 @@ class SnapshotsOnBusyDiskTest {
         SimulatedMember node = scenario.leader();
         MessageBody body = new MessageBody(new byte[1], "application/octet-stream", Map.of(), 0, null);
         var delayed = new SendingCommand.OutgoingMessage(body, 1_000_000, -1);
-        scenario.awaitResult(scenario.submit(
-                node, new SendingCommand.SendEach("default", Collections.nCopies(50_000, delayed)), 20));
+        scenario.apply(node, sendCopies("default", 50_000, delayed), 20);
         PublishedStatus published = new PublishedStatus(new CoreStatusSource(node.core));
         long applied = node.core.state().appliedIndex();
 
@@ -107,11 +106,11 @@ class SnapshotsOnBusyDiskTest {
         SimulatedMember node = scenario.leader();
         MessageBody old = new MessageBody(new byte[500], "application/octet-stream", Map.of(), 0, null);
         var delayed = new SendingCommand.OutgoingMessage(old, 1_000_000, -1);
-        scenario.awaitResult(scenario.submit(node, new SendingCommand.SendEach("default", List.of(delayed)), 20));
+        scenario.apply(node, new SendingCommand.SendEach("default", List.of(delayed)), 20);
         node.noMemoryForBodies = true;
         for (int i = 0; i < 10; i++) {
             send(node, "default", 1);
-            scenario.awaitResult(scenario.submit(node, new Command.Take("default", 1, 0), 20));
+            scenario.apply(node, new Command.Take("default", 1, 0), 20);
         }
         scenario.advance(10);
         assertThat(node.core.state().findPinningBodies(4096, 10)).isNotEmpty();
@@ -129,7 +128,7 @@ class SnapshotsOnBusyDiskTest {
         send(node, "default", 20);
         CompletableFuture<Void> second = node.core.snapshots.take();
         Runnable writeSecond = node.diskTasks.removeLast();
-        scenario.awaitResult(scenario.submit(node, new Command.DeleteQueue("temporary"), 20));
+        scenario.apply(node, new Command.DeleteQueue("temporary"), 20);
         writeFirst.run();
         writeSecond.run();
         scenario.advance(60);

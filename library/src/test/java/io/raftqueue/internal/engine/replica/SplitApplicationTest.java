@@ -3,7 +3,6 @@ package io.raftqueue.internal.engine.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.NodeOptions.Begin;
-import io.raftqueue.internal.engine.consensus.RaftMessage.AppendRequest;
 import io.raftqueue.internal.engine.net.PeerMessage;
 import io.raftqueue.internal.engine.net.PeerMessage.Envelope;
 import io.raftqueue.internal.engine.net.PeerMessage.Hello;
@@ -168,7 +167,7 @@ class SplitApplicationTest {
     void onlyTheAddressesOfNonMembersAreProbedAgain() {
         ReplicaCore core = join(3, false);
         node.resolved = List.of("127.0.0.2:3001", "127.0.0.3:3001");
-        node.receiveFromLeader(core, new AppendRequest(1, 0, 0, 1, 0, List.of(IsolatedCore.voters(1))));
+        node.receiveCommitted(core, IsolatedCore.voters(1));
         node.receive(
                 core,
                 new HelloResponse("node01", "app1:3001", "", IsolatedCore.CLUSTER, true, "", "", "127.0.0.2:3001"));

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.replica;
 
+import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.submit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -51,9 +52,7 @@ class StalledFollowerTest {
         scenario.advance(5);
         scenario.awaitLeader();
 
-        Result taken = scenario.apply(new Command.Take(NodeScenario.QUEUE, 1));
-
-        assertThat(((Result.Taken) taken).count())
+        assertThat(scenario.take(NodeScenario.QUEUE, 1))
                 .as("a delay of 30 s, after 66 s")
                 .isEqualTo(1);
     }
@@ -65,24 +64,21 @@ class StalledFollowerTest {
             int leader = cluster.awaitLeader();
             cluster.kill(cluster.follower());
             Replica follower = cluster.replica(cluster.follower());
-            submit(cluster.replica(leader), send(HOUR_MILLIS, -1, "other"));
+            submit(cluster.replica(leader), send(HOUR_MILLIS, -1, "other")).join();
             await().until(() -> CoreProbe.clockNote(ReplicasFixture.facade(follower)) != null);
-            submit(cluster.replica(leader), send(-1, TTL.toMillis(), ReplicasFixture.QUEUE));
+            submit(cluster.replica(leader), send(-1, TTL.toMillis(), ReplicasFixture.QUEUE))
+                    .join();
             var disk = new CompletableFuture<Void>();
             CoreProbe.environment(ReplicasFixture.facade(follower)).raftThread().accept(disk::join);
             await().pollDelay(STALL).until(() -> true);
             disk.complete(null);
 
-            Result taken = submit(follower, new Command.Take(ReplicasFixture.QUEUE, 1));
+            Result taken =
+                    submit(follower, new Command.Take(ReplicasFixture.QUEUE, 1)).join();
 
             assertThat(((Result.Taken) taken).count())
                     .as("a time to live of %s, after %s", TTL, STALL)
                     .isZero();
         }
-    }
-
-    private static Result submit(Replica replica, Command command) {
-        return replica.submit(command, ReplicasFixture.deadlineIn(Duration.ofMinutes(1)))
-                .join();
     }
 }

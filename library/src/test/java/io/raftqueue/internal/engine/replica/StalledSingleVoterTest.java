@@ -6,7 +6,6 @@ import io.raftqueue.internal.engine.consensus.InternalEntryCodec;
 import io.raftqueue.internal.engine.consensus.RaftMessage;
 import io.raftqueue.internal.engine.net.PeerMessage;
 import io.raftqueue.internal.engine.replica.runtime.ReplicasFixture;
-import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.Result;
 import io.raftqueue.internal.model.command.SendingCommand;
 import java.util.List;
@@ -54,9 +53,7 @@ class StalledSingleVoterTest {
         scenario.network = (to, message) -> true;
         assertThat(scenario.awaitResult(sent)).isInstanceOf(Result.SentEach.class);
 
-        Result taken = scenario.awaitResult(scenario.submit(leader, new Command.Take(NodeScenario.QUEUE, 1), 30));
-
-        assertThat(((Result.Taken) taken).count()).isEqualTo(1);
+        assertThat(scenario.take(NodeScenario.QUEUE, 1)).isEqualTo(1);
     }
 
     /** The no-op that adds the stall to the wall clock must wait for disk space. The stall is no clock step meanwhile. */
@@ -65,7 +62,7 @@ class StalledSingleVoterTest {
         NodeScenario scenario = new NodeScenario(1);
         SimulatedMember node = scenario.leader();
         var sending = new SendingCommand.OutgoingMessage(ReplicasFixture.body("a"), 600_000, -1);
-        scenario.awaitResult(scenario.submit(node, new SendingCommand.SendEach("delayed", List.of(sending)), 30));
+        scenario.apply(node, new SendingCommand.SendEach("delayed", List.of(sending)), 30);
         node.disk.capacity(0);
         for (int sent = 0; node.core.log.hasSpaceFor(InternalEntryCodec.noOp().length); sent++) {
             assertThat(sent).as("sends until the disk is full").isLessThan(20_000);
@@ -77,8 +74,6 @@ class StalledSingleVoterTest {
         node.disk.capacity(Long.MAX_VALUE / 4);
         scenario.advance(2);
 
-        Result taken = scenario.awaitResult(scenario.submit(node, new Command.Take("delayed", 1), 30));
-
-        assertThat(((Result.Taken) taken).count()).isEqualTo(1);
+        assertThat(scenario.take("delayed", 1)).isEqualTo(1);
     }
 }

@@ -56,7 +56,7 @@ class StateWatcherTest {
         SimulatedMember leader = scenario.leader();
         for (String queue : QUEUES) {
             MessageBody body = new MessageBody(new byte[8], "application/octet-stream", Map.of(), 0, null);
-            scenario.awaitResult(scenario.submit(leader, new Command.Send(queue, body), 60));
+            scenario.apply(leader, new Command.Send(queue, body), 60);
         }
         Reader reader = new Reader();
         StateWatcher stored =

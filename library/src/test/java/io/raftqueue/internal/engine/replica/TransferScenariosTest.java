@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.replica;
 
+import static io.raftqueue.internal.engine.queue.TestCommands.ackOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.OutcomeUnknownException;
@@ -34,9 +35,8 @@ class TransferScenariosTest {
         long held = lagging.core.log.lastIndex();
         scenario.nodes.crash(lagging, false);
         scenario.sendInTurn(leader, 8, BIG, 60);
-        scenario.awaitResult(scenario.submit(leader, new Command.Take(NodeScenario.QUEUE, 2), 60));
-        leader.core.snapshots.take();
-        scenario.within(60, () -> leader.core.log.termAt(held) == -1);
+        scenario.apply(leader, new Command.Take(NodeScenario.QUEUE, 2), 60);
+        scenario.compact(leader, held);
         assertThat(scenario.leader()).isSameAs(leader);
         countChunks();
     }
@@ -70,9 +70,7 @@ class TransferScenariosTest {
 
     /** Compacts the take out of the log, so that the lagging member can learn of it only from a snapshot. */
     private void compactLog() {
-        long held = lagging.core.log.lastIndex();
-        leader.core.snapshots.take();
-        scenario.within(60, () -> leader.core.log.termAt(held) == -1);
+        scenario.compact(leader, lagging.core.log.lastIndex());
     }
 
     private void reconnect() {
@@ -131,11 +129,9 @@ class TransferScenariosTest {
         CompletableFuture<Result> lease =
                 submitWithLostResult(new DeliveryCommand.Lease(NodeScenario.QUEUE, 2, 0, 1_000, 7));
         scenario.advance(2);
-        Result.Leased other = (Result.Leased) scenario.awaitResult(
-                scenario.submit(leader, new DeliveryCommand.Lease(NodeScenario.QUEUE, 1, 0, 600_000, 7), 60));
-        var delivery = new DeliveryCommand.Delivery(other.firstId(), other.entry());
-        scenario.awaitResult(scenario.submit(
-                leader, new DeliveryCommand.Ack(NodeScenario.QUEUE, other.queueUid(), List.of(delivery)), 60));
+        Result.Leased other = (Result.Leased)
+                scenario.apply(leader, new DeliveryCommand.Lease(NodeScenario.QUEUE, 1, 0, 600_000, 7), 60);
+        scenario.apply(leader, ackOf(NodeScenario.QUEUE, other), 60);
         compactLog();
         scenario.advance(60);
         reconnect();
@@ -153,19 +149,14 @@ class TransferScenariosTest {
         for (int i = 0; i < 4; i++) {
             scenario.awaitResult(scenario.send(leader, BIG + i, 60));
         }
-        Result.Taken taken = (Result.Taken)
-                scenario.awaitResult(scenario.submit(lagging, new Command.Take(NodeScenario.QUEUE, 2), 60));
+        Result.Taken taken = (Result.Taken) scenario.apply(lagging, new Command.Take(NodeScenario.QUEUE, 2), 60);
         scenario.nodes.isolate(lagging);
         scenario.sendInTurn(leader, 4, BIG, 60);
         compactLog();
         reconnect();
         scenario.within(60, () -> chunks > 0 && lagging.core.log.snapshotIndex() >= leader.core.log.snapshotIndex());
 
-        for (int i = 0; i < 2; i++) {
-            byte[] body = lagging.core.log.body(taken.queueUid(), taken.firstId() + i);
-            assertThat(body).as("the body of message %d", taken.firstId() + i).isNotNull();
-            assertThat(MessageCodec.decode(body).payload()).hasSize(BIG + i);
-        }
+        assertHasBodies(taken.queueUid(), taken.firstId());
     }
 
     /** The caller is told that the outcome is unknown, and unreadable messages are never delivered. */
@@ -193,7 +184,7 @@ class TransferScenariosTest {
         fallBehind();
         scenario.advance(60);
         leader.core.snapshots.take();
-        scenario.awaitResult(scenario.submit(leader, new Command.Take(NodeScenario.QUEUE, 4), 60));
+        scenario.apply(leader, new Command.Take(NodeScenario.QUEUE, 4), 60);
         leader.core.snapshots.take();
         long bytes = leader.core.log.sizeInBytes();
         scenario.within(30, () -> leader.core.log.sizeInBytes() < bytes - 3 * BIG);
@@ -235,7 +226,7 @@ class TransferScenariosTest {
         lagging.start();
         atSecondChunk(() -> lagging.disk.capacity(300_000));
         scenario.within(30, () -> chunks >= 2);
-        scenario.awaitResult(scenario.submit(leader, new Command.Take(NodeScenario.QUEUE, 6), 60));
+        scenario.apply(leader, new Command.Take(NodeScenario.QUEUE, 6), 60);
         leader.core.snapshots.take();
         long bytes = leader.core.log.sizeInBytes();
         scenario.within(60, () -> leader.core.log.sizeInBytes() < bytes - 3 * BIG);
@@ -253,13 +244,12 @@ class TransferScenariosTest {
         scenario.nodes.crash(lagging, false);
         MessageBody body = new MessageBody(new byte[BIG], "application/octet-stream", Map.of(), 0, null);
         for (int i = 0; i < 8; i++) {
-            scenario.awaitResult(scenario.submit(leader, new Command.Send("kept", body), 60));
+            scenario.apply(leader, new Command.Send("kept", body), 60);
         }
         for (int i = 0; i < 20; i++) {
             serveThree();
         }
-        leader.core.snapshots.take();
-        scenario.within(60, () -> leader.core.log.termAt(held) == -1);
+        scenario.compact(leader, held);
         Set<Long> transfers = new HashSet<>();
         Set<List<Long>> sent = new HashSet<>();
         scenario.network = (to, message) -> {
@@ -292,7 +282,7 @@ class TransferScenariosTest {
 
     private void serveThree() {
         scenario.sendInTurn(leader, 3, 1000, 60);
-        scenario.awaitResult(scenario.submit(leader, new Command.Take(NodeScenario.QUEUE, 3), 60));
+        scenario.apply(leader, new Command.Take(NodeScenario.QUEUE, 3), 60);
     }
 
     @Test

@@ -69,7 +69,7 @@ class VersionGateTest {
     void joinMemberOfUnknownLevel() {
         node.formatLevel = 0;
         start();
-        node.receiveFromLeader(core, new AppendRequest(1, 0, 0, 1, 0, List.of(IsolatedCore.configuration(1, true))));
+        node.receiveCommitted(core, IsolatedCore.configuration(1, true));
     }
 
     private CompletableFuture<Result> submit(Command command, long timeoutMillis) {
@@ -101,6 +101,10 @@ class VersionGateTest {
 
     private void reportLevel(int level) {
         node.reportLevel(core, level);
+    }
+
+    private void stateLevel(int level) {
+        node.receive(core, new PeerMessage.MemberReport(level, 0, 1L << 40, PeerMessage.MemberReport.MAX_BYTES));
     }
 
     private static void assertRejected(CompletableFuture<Result> call, String feature) {
@@ -179,7 +183,7 @@ class VersionGateTest {
         reportLevel(CommandCodec.LEVEL);
         advance(60_000);
         node.formatLevel = 0;
-        node.receiveFromLeader(core, new AppendRequest(1, 1, 1, 2, 0, List.of(IsolatedCore.threeVoters(2))));
+        node.receiveCommitted(core, IsolatedCore.threeVoters(2));
 
         gated("b", 10_000);
         plain("c", 10_000);
@@ -192,7 +196,7 @@ class VersionGateTest {
 
     @Test
     void theNodeAtTheAddressOfASilentMemberDoesNotReportForIt() {
-        node.receiveFromLeader(core, new AppendRequest(1, 1, 1, 2, 0, List.of(IsolatedCore.threeVoters(2))));
+        node.receiveCommitted(core, IsolatedCore.threeVoters(2));
 
         node.formatLevel = CommandCodec.LEVEL;
         node.advance(core, 20);
@@ -205,7 +209,7 @@ class VersionGateTest {
 
     @Test
     void anUpgradedMemberThatTakesTheAddressOfAnOlderOneDoesNotReportForIt() {
-        node.receiveFromLeader(core, new AppendRequest(1, 1, 1, 2, 0, List.of(IsolatedCore.threeVoters(2))));
+        node.receiveCommitted(core, IsolatedCore.threeVoters(2));
         reportLevel(CommandCodec.LEVEL_8);
 
         node.receivePresence(core, IsolatedCore.LEADER, "node01", "app3:3001");
@@ -247,7 +251,7 @@ class VersionGateTest {
 
     @Test
     void anOlderMemberAtTheAddressOfAStoppedOneDoesNotLowerItsLevel() {
-        node.receiveFromLeader(core, new AppendRequest(1, 1, 1, 2, 0, List.of(IsolatedCore.threeVoters(2))));
+        node.receiveCommitted(core, IsolatedCore.threeVoters(2));
         reportLevel(CommandCodec.LEVEL);
         core.peerLost(IsolatedCore.THIRD);
 
@@ -275,18 +279,14 @@ class VersionGateTest {
     /** A newer node has taken the member's address, and the member's disconnect has not been noticed yet. */
     @Test
     void aConnectionNeverRaisesTheLevelThatAMemberHasStated() {
-        node.receive(
-                core,
-                new PeerMessage.MemberReport(CommandCodec.LEVEL_8, 0, 1L << 40, PeerMessage.MemberReport.MAX_BYTES));
+        stateLevel(CommandCodec.LEVEL_8);
         reportLevel(CommandCodec.LEVEL);
         assertThat(core.membership.formatLevel()).isEqualTo(CommandCodec.LEVEL_8);
     }
 
     @Test
     void aStatedLevelCountsWithoutAConnectionToTheMember() {
-        node.receive(
-                core,
-                new PeerMessage.MemberReport(CommandCodec.LEVEL, 0, 1L << 40, PeerMessage.MemberReport.MAX_BYTES));
+        stateLevel(CommandCodec.LEVEL);
         core.peerLost(IsolatedCore.LEADER);
         node.advance(core, 20);
         assertThat(core.membership.formatLevel()).isEqualTo(CommandCodec.LEVEL);
@@ -294,9 +294,7 @@ class VersionGateTest {
 
     @Test
     void connectionsCountAgainAfterARollbackToAReleaseThatStatesNothing() {
-        node.receive(
-                core,
-                new PeerMessage.MemberReport(CommandCodec.LEVEL, 0, 1L << 40, PeerMessage.MemberReport.MAX_BYTES));
+        stateLevel(CommandCodec.LEVEL);
         reportLevel(CommandCodec.LEVEL_7);
         reportLevel(0);
         assertThat(core.membership.formatLevel()).isEqualTo(CommandCodec.LEVEL_7);
@@ -319,7 +317,7 @@ class VersionGateTest {
     /** Until it has its snapshot, a new member knows only the leader. */
     @Test
     void aSilentMemberIsAskedOnceAndItsResponseConfirmsItsLevel() {
-        node.receiveFromLeader(core, new AppendRequest(1, 1, 1, 2, 0, List.of(IsolatedCore.threeVoters(2))));
+        node.receiveCommitted(core, IsolatedCore.threeVoters(2));
         node.formatLevel = CommandCodec.LEVEL;
         node.advance(core, 200);
         assertThat(node.sentMessages).filteredOn(Hello.class::isInstance).containsExactly(new Hello("app3:3001"));

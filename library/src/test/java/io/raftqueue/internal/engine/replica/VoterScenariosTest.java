@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.replica;
 
+import static io.raftqueue.internal.engine.replica.Fleet.withStandbys;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.JoinOutcome;
@@ -33,12 +34,6 @@ class VoterScenariosTest {
 
     private static List<String> names(List<SimulatedMember> members) {
         return members.stream().map(m -> m.name).toList();
-    }
-
-    private static Fleet withStandbys(boolean withList, int standbys) {
-        var fleet = new Fleet(1, 3, withList);
-        fleet.awaitReady(fleet.add(standbys));
-        return fleet;
     }
 
     private static SimulatedMember follower(Fleet fleet) {
@@ -524,5 +519,27 @@ class VoterScenariosTest {
         fleet.nodes.start(standby);
 
         fleet.scenario.within(20, () -> standby.up && fleet.members().contains(standby.name));
+    }
+
+    /** Members respond only to the leader, so the response times from an earlier term say nothing about them. */
+    @Test
+    void aBriefPauseOfAStandbyIsNotTakenForAMinuteOfSilence() {
+        Fleet fleet = withStandbys(true, 1);
+        SimulatedMember first = fleet.scenario.leader();
+        SimulatedMember second = fleet.scenario.followers().get(0);
+        transferLeadership(first, second);
+        fleet.advance(65);
+        assertThat(fleet.scenario.leader()).isSameAs(second);
+
+        fleet.node(3).paused = true;
+        transferLeadership(second, first);
+        fleet.advance(2);
+
+        assertThat(fleet.scenario.leader()).isSameAs(first);
+        assertThat(fleet.members()).contains("node3");
+    }
+
+    private static void transferLeadership(SimulatedMember from, SimulatedMember to) {
+        from.task(() -> from.core.consensus.transferLeadership(to.incarnation(), from.now()));
     }
 }

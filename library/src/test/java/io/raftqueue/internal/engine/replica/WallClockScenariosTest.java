@@ -34,13 +34,8 @@ class WallClockScenariosTest {
         return ((Result.SentEach) sent).ids().get(0);
     }
 
-    private static int taken(NodeScenario scenario) {
-        Result taken = scenario.apply(new Command.Take(NodeScenario.QUEUE, 1));
-        return ((Result.Taken) taken).count();
-    }
-
     private static void restartAllAfter(NodeScenario scenario, int seconds) {
-        List.copyOf(scenario.nodes.members).forEach(m -> scenario.nodes.crash(m, false));
+        scenario.killAll();
         startAllAfter(scenario, seconds);
     }
 
@@ -203,26 +198,6 @@ class WallClockScenariosTest {
         assertThat(taken(scenario)).as("a delay of 150 s, after 200 s").isEqualTo(1);
     }
 
-    /** A pause may start after the Raft thread has sampled the clocks and before the tick that uses the sample. */
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void delayElapsesDuringPause(boolean duringTick) {
-        NodeScenario scenario = new NodeScenario(1);
-        SimulatedMember node = scenario.leader();
-        send(scenario, 30, 0, null);
-        scenario.advance(1);
-        node.core.sampleClocks();
-        node.paused = true;
-        scenario.advance(60);
-        node.paused = false;
-        if (duringTick) {
-            node.core.tick();
-        }
-        scenario.advance(2);
-
-        assertThat(taken(scenario)).as("a delay of 30 s, after 63 s").isEqualTo(1);
-    }
-
     private static void stallAndResume(NodeScenario scenario, int millis) {
         scenario.nodes.advance(millis);
         scenario.step(5);
@@ -263,5 +238,9 @@ class WallClockScenariosTest {
         assertThat(core.ready()).isTrue();
         core.wallClock.close();
         assertThat(core.wallClock.latest()).isNotNull().matches(ClockCheckpoint::shared);
+    }
+
+    private static int taken(NodeScenario scenario) {
+        return scenario.take(NodeScenario.QUEUE, 1);
     }
 }

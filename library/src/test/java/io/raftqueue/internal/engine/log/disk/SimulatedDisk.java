@@ -192,6 +192,13 @@ public final class SimulatedDisk implements DiskDirectory {
         content.flip(at, mask);
     }
 
+    /** Returns the files whose names begin and end like this, in order. */
+    public List<String> list(String prefix, String suffix) {
+        return list().stream()
+                .filter(name -> name.startsWith(prefix) && name.endsWith(suffix))
+                .toList();
+    }
+
     public byte[] bytes(String name) {
         return names.get(name).bytes();
     }

@@ -1,13 +1,12 @@
 package io.raftqueue.internal.engine.replica.capacity;
 
+import static io.raftqueue.internal.engine.queue.TestCommands.applyNext;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.base.text.ReservedHeaders;
-import io.raftqueue.internal.engine.queue.Changes;
 import io.raftqueue.internal.engine.queue.QueueState;
 import io.raftqueue.internal.model.command.AckWithResults;
 import io.raftqueue.internal.model.command.Command;
-import io.raftqueue.internal.model.command.CommandBatch;
 import io.raftqueue.internal.model.command.CommandCodec;
 import io.raftqueue.internal.model.command.DeliveryCommand;
 import io.raftqueue.internal.model.command.MessageBody;
@@ -32,7 +31,6 @@ class DiskCapacityTest {
     private final QueueState state = new QueueState();
     private final QueueUsages usages = new QueueUsages(() -> state);
     private final DiskCapacity capacity = new DiskCapacity(usages, () -> 0);
-    private long serial;
 
     @ParameterizedTest
     @CsvSource({", other", "large, q"})
@@ -92,10 +90,7 @@ class DiskCapacityTest {
         capacity.onSpace(MEMBER, 20L * PAYLOAD.length);
         int stored = 0;
         for (int queue = 0; queue < 100; queue++) {
-            Command ack = new AckWithResults(
-                    new DeliveryCommand.Ack("q" + queue, 1, List.of(new DeliveryCommand.Delivery(1, 1))),
-                    List.of(0),
-                    List.of(new MessageBody(PAYLOAD, "", Map.of(), 0, null)));
+            Command ack = ackWithResult("q" + queue);
             Growth growth = Growth.of(ack, state::stats);
             Command admitted = capacity.restrict(ack, growth);
             assertThat(capacity.rejection(admitted, growth)).isNull();
@@ -154,10 +149,7 @@ class DiskCapacityTest {
     void resultsInFlightCountUntilTheyAreReleased() {
         capacity.refresh(List.of(MEMBER));
         capacity.onSpace(MEMBER, 3L * PAYLOAD.length / 2);
-        Command ack = new AckWithResults(
-                new DeliveryCommand.Ack("q", 1, List.of(new DeliveryCommand.Delivery(1, 1))),
-                List.of(0),
-                List.of(new MessageBody(PAYLOAD, "", Map.of(), 0, null)));
+        Command ack = ackWithResult("q");
         Growth growth = Growth.of(ack, state::stats);
         assertThat(capacity.restrict(ack, growth)).isSameAs(ack);
 
@@ -165,6 +157,11 @@ class DiskCapacityTest {
         assertThat(capacity.admitsSend(PAYLOAD.length)).isFalse();
         capacity.release(growth);
         assertThat(capacity.admitsSend(PAYLOAD.length)).isTrue();
+    }
+
+    private static Command ackWithResult(String queue) {
+        var ack = new DeliveryCommand.Ack(queue, 1, List.of(new DeliveryCommand.Delivery(1, 1)));
+        return new AckWithResults(ack, List.of(0), List.of(new MessageBody(PAYLOAD, "", Map.of(), 0, null)));
     }
 
     private long leastSpaceFor(Command command) {
@@ -195,8 +192,7 @@ class DiskCapacityTest {
         if (capacity.rejection(send, Growth.of(send, state::stats)) != null) {
             return false;
         }
-        serial++;
-        state.apply(serial, 0, new CommandBatch(MEMBER, 1, serial, List.of(send)), Changes.NONE);
+        applyNext(state, 0, send);
         usages.measure();
         capacity.onApplied(CommandCodec.encodedSize(send));
         return true;

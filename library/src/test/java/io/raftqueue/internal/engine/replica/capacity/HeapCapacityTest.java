@@ -1,5 +1,9 @@
 package io.raftqueue.internal.engine.replica.capacity;
 
+import static io.raftqueue.internal.engine.queue.TestCommands.ackOf;
+import static io.raftqueue.internal.engine.queue.TestCommands.deliveries;
+import static io.raftqueue.internal.engine.queue.TestCommands.nackOf;
+import static io.raftqueue.internal.engine.queue.TestCommands.sendCopies;
 import static io.raftqueue.internal.model.command.Subscriptions.subscribe;
 import static io.raftqueue.internal.model.command.Subscriptions.subscriber;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -75,7 +79,7 @@ class HeapCapacityTest extends SmallHeapFixture {
         retainedHeap = 520_000;
         assertThat(isRejected(sendDelayed())).as("with a negligible state").isFalse();
 
-        apply(new SendingCommand.SendEach("q", Collections.nCopies(3_000, delayed())));
+        apply(delayed("q", 3_000));
         apply(new Command.Send("q", PLAIN));
         assertThat(isRejected(sendDelayed())).isTrue();
         assertThat(isRejected(new Command.Send("q", PLAIN))).isFalse();
@@ -122,7 +126,7 @@ class HeapCapacityTest extends SmallHeapFixture {
 
     @Test
     void memoryThatTheApplicationHasReleasedIsCollectedBeforeARejection() {
-        apply(new SendingCommand.SendEach("q", Collections.nCopies(3_000, delayed())));
+        apply(delayed("q", 3_000));
         garbage = 520_000;
         assertThat(isRejected(sendDelayed())).isFalse();
 
@@ -146,7 +150,7 @@ class HeapCapacityTest extends SmallHeapFixture {
     /** Otherwise several concurrent large batches would each be admitted. */
     @Test
     void inFlightCommandsCountTowardCapacity() {
-        Command half = new SendingCommand.SendEach("q", Collections.nCopies(6_000, delayed()));
+        Command half = delayed("q", 6_000);
         Growth growth = Growth.of(half, state::stats);
         assertThat(isRejected(half)).isFalse();
         capacity.reserve(growth);
@@ -164,7 +168,7 @@ class HeapCapacityTest extends SmallHeapFixture {
         }
         assertThat(sent).isBetween(3_000, 8_000);
         assertThat(isRejected(new Command.Send("q", PLAIN))).isFalse();
-        assertThat(isRejected(new SendingCommand.SendEach("q", Collections.nCopies(3, delayed()))))
+        assertThat(isRejected(delayed("q", 3)))
                 .as("delayed messages that take more than a key")
                 .isTrue();
         assertThat(isRejected(lease())).isFalse();
@@ -223,7 +227,7 @@ class HeapCapacityTest extends SmallHeapFixture {
     @Test
     void tenantsAreServedWhileUntrackedMessagesAreRefused() {
         var delayed = new SendingCommand.OutgoingMessage(ofTenant("small").message(), 1_000, -1);
-        apply(new SendingCommand.SendEach("q", Collections.nCopies(20, delayed)));
+        apply(sendCopies("q", 20, delayed));
         failUntilRejected("q", NackType.REJECT);
         apply(new Command.SendAll("q", Collections.nCopies(1_000, PLAIN)));
         time = 1_000;
@@ -274,9 +278,7 @@ class HeapCapacityTest extends SmallHeapFixture {
     @Test
     void publishingToManySubscribersIsBoundedLikeAnySend() {
         apply(subscribe("t", 10));
-        assertThat(Growth.of(new SendingCommand.SendEach("t", List.of(delayed())), state::stats)
-                        .bytes())
-                .isEqualTo(10 * Growth.MESSAGE_BYTES);
+        assertThat(Growth.of(delayed("t", 1), state::stats).bytes()).isEqualTo(10 * Growth.MESSAGE_BYTES);
         assertThat(fillWithDelayed("t")).isBetween(1_000, 6_000);
         assertThat(state.heapUsage().total()).isLessThan(600_000 / 16 * 11);
     }
@@ -286,10 +288,9 @@ class HeapCapacityTest extends SmallHeapFixture {
         apply(subscribe("t", subscriber("healthy", false), subscriber("q", false)));
         fillWithTenant("large", 100);
         fillWithTenant("large", 1);
-        assertThat(rejection(new SendingCommand.SendEach("t", List.of(ofTenant("large")))))
+        assertThat(rejection(sendCopies("t", 1, ofTenant("large"))))
                 .hasMessageContainingAll("tenant large of queue q has used up");
-        assertThat(isRejected(new SendingCommand.SendEach("t", List.of(ofTenant("small")))))
-                .isFalse();
+        assertThat(isRejected(sendCopies("t", 1, ofTenant("small")))).isFalse();
     }
 
     /** The outbox sends every message with a key, which the topic holds while its subscribers hold the tenants. */
@@ -334,7 +335,7 @@ class HeapCapacityTest extends SmallHeapFixture {
     /** A producer of batches is stopped although a single message would still fit. */
     @Test
     void refusedBatchIsReportedUntilItFits() {
-        var batch = new SendingCommand.SendEach("q", Collections.nCopies(1_000, delayed()));
+        var batch = delayed("q", 1_000);
         while (!isRejected(batch)) {
             apply(batch);
         }
@@ -364,10 +365,7 @@ class HeapCapacityTest extends SmallHeapFixture {
     @Test
     void outageOfAQueueThatIsFullOfRemindersStopsOnlyThatQueue() {
         fillWithDelayed("q");
-        time = 1_000;
-        while (state.findDueQueue(time) != null) {
-            apply(new DeliveryCommand.PassTime("q"));
-        }
+        endDelays();
 
         for (int i = 0; state.stats("q").depth() > 0; i++) {
             time += 5;
@@ -375,7 +373,7 @@ class HeapCapacityTest extends SmallHeapFixture {
             assertThat(isRejected(lease)).isFalse();
             var leased = (Result.Leased) apply(lease);
             var error = new MessageBody(new byte[100 + i % 50], "text/plain", Map.of(), 0, null);
-            apply(new DeliveryCommand.Nack("q", leased.queueUid(), deliveries(leased), NackType.REJECT, 0, error));
+            apply(nackOf("q", leased, NackType.REJECT, 0, error));
         }
 
         assertThat(state.heapUsage().total()).isLessThan(600_000 / 16 * 11);
@@ -385,10 +383,7 @@ class HeapCapacityTest extends SmallHeapFixture {
     @Test
     void progressOfWaitingJobsDoesNotTakeAFullQueueBeyondTheReserve() {
         fillWithDelayed("q");
-        time = 1_000;
-        while (state.findDueQueue(time) != null) {
-            apply(new DeliveryCommand.PassTime("q"));
-        }
+        endDelays();
 
         for (int i = 0; state.stats("q").depth() > 0; i++) {
             time += 5;
@@ -402,7 +397,7 @@ class HeapCapacityTest extends SmallHeapFixture {
                     assertThat(rejection(progress)).as("replacing it").isNull();
                 }
             }
-            apply(new DeliveryCommand.Nack("q", leased.queueUid(), deliveries(leased), NackType.RETRY, 600_000, note));
+            apply(nackOf("q", leased, NackType.RETRY, 600_000, note));
         }
 
         assertThat(state.usage("q").progressValues()).isGreaterThan(100);
@@ -411,7 +406,7 @@ class HeapCapacityTest extends SmallHeapFixture {
 
     @Test
     void recordsForRetriesLeaveRoomForASmallQueueBesideAFullOne() {
-        Command send = new SendingCommand.SendEach("healthy", List.of(delayed()));
+        Command send = delayed("healthy", 1);
         apply(send);
         failUntilRejected("q", NackType.REJECT);
         for (int i = 0; i < 1_000; i++) {
@@ -430,7 +425,7 @@ class HeapCapacityTest extends SmallHeapFixture {
     void firstMessagesAndLeasesOfManyQueuesLeaveRoomForATinyOne() {
         capacity = new HeapCapacity(new HeapBudget(128 << 20), new QueueUsages(() -> this.state), () -> 0);
         IntStream.range(0, 9_000).forEach(queue -> apply(new Command.Configure("q" + queue, 0, 0)));
-        Command send = new SendingCommand.SendEach("q0", Collections.nCopies(1_000, delayed()));
+        Command send = delayed("q0", 1_000);
         // The index stands for the state of many medium queues, which would take long to build.
         for (long bytes = 0; !isRejected(send); bytes += 100_000) {
             capacity.setLogIndexBytes(bytes);
@@ -468,8 +463,8 @@ class HeapCapacityTest extends SmallHeapFixture {
     void aFewPlainMessagesInEachOfManyQueuesLeaveRoomForATinyOne() {
         capacity = new HeapCapacity(new HeapBudget(128 << 20), new QueueUsages(() -> this.state), () -> 0);
         apply(new Command.Configure("healthy", 0, 0));
-        IntStream.range(0, 8_000).forEach(n -> apply(new SendingCommand.SendEach("q" + n, List.of(delayed()))));
-        Command send = new SendingCommand.SendEach("q0", Collections.nCopies(1_000, delayed()));
+        IntStream.range(0, 8_000).forEach(n -> apply(delayed("q" + n, 1)));
+        Command send = delayed("q0", 1_000);
         for (long bytes = 0; !isRejected(send); bytes += 100_000) {
             capacity.setLogIndexBytes(bytes);
         }
@@ -585,7 +580,7 @@ class HeapCapacityTest extends SmallHeapFixture {
         while (state.stats("q").depth() > 0) {
             assertThat(isRejected(lease())).isFalse();
             var leased = (Result.Leased) apply(lease());
-            apply(new DeliveryCommand.Ack("q", leased.queueUid(), deliveries(leased)));
+            apply(ackOf("q", leased));
             time += 60_000; // the records of these acks expire
         }
         assertThat(state.stats("q").deliveries().delayed()).isZero();
@@ -742,9 +737,7 @@ class HeapCapacityTest extends SmallHeapFixture {
         fillWithDelayed("t");
 
         assertUnharmed("payments");
-        assertThat(rejection(new SendingCommand.SendEach("t", List.of(delayed())))
-                        .errorCause())
-                .isEqualTo(ErrorCause.of(ErrorCode.QUEUE_HEAP_FULL, "t"));
+        assertThat(rejection(delayed("t", 1)).errorCause()).isEqualTo(ErrorCause.of(ErrorCode.QUEUE_HEAP_FULL, "t"));
         assertThat(capacity.refusesSends("t")).isTrue();
     }
 
@@ -766,11 +759,9 @@ class HeapCapacityTest extends SmallHeapFixture {
         }
         state = QueueState.restore(state.snapshot());
 
-        assertThat(rejection(new SendingCommand.SendEach("t", Collections.nCopies(1_000, ofTenant("large"))))
-                        .errorCause())
+        assertThat(rejection(sendCopies("t", 1_000, ofTenant("large"))).errorCause())
                 .isEqualTo(ErrorCause.of(ErrorCode.TENANT_HEAP_FULL, "t", "large"));
-        assertThat(rejection(new SendingCommand.SendEach("t", Collections.nCopies(100, ofTenant("small")))))
-                .isNull();
+        assertThat(rejection(sendCopies("t", 100, ofTenant("small")))).isNull();
         assertThat(rejection(keyedAs("small", sent))).isNull();
     }
 
@@ -794,7 +785,7 @@ class HeapCapacityTest extends SmallHeapFixture {
             assertThat(isRejected(lease()))
                     .as("the reserve is used up")
                     .isEqualTo(state.stats("q").depth() > 0);
-            apply(new DeliveryCommand.Ack("q", leased.queueUid(), deliveries(leased)));
+            apply(ackOf("q", leased));
         }
     }
 
@@ -803,7 +794,7 @@ class HeapCapacityTest extends SmallHeapFixture {
     void leaseFromAFullQueueThatLooksEmptyTracksNothingNew() {
         failUntilRejected("q", NackType.REJECT);
         apply(new Command.Take("q", 100));
-        apply(new SendingCommand.SendEach("q", Collections.nCopies(100, delayed())));
+        apply(delayed("q", 100));
         capacity.refresh();
         Command restricted = capacity.restrict(lease(), state::stats);
 
@@ -828,7 +819,7 @@ class HeapCapacityTest extends SmallHeapFixture {
     void burstInFlightCountsForItsQueueAndLeavesRoomForOthers() {
         List.of("r", "healthy").forEach(queue -> apply(new Command.Configure(queue, 0, 0)));
         fillWithDelayed("q");
-        Command send = new SendingCommand.SendEach("r", List.of(delayed()));
+        Command send = delayed("r", 1);
 
         for (Growth growth = Growth.of(send, state::stats);
                 capacity.rejection(send, growth) == null;
@@ -836,8 +827,7 @@ class HeapCapacityTest extends SmallHeapFixture {
             capacity.reserve(growth);
         }
 
-        assertThat(rejection(new SendingCommand.SendEach("healthy", Collections.nCopies(500, delayed()))))
-                .isNull();
+        assertThat(rejection(delayed("healthy", 500))).isNull();
     }
 
     @Test
@@ -869,7 +859,7 @@ class HeapCapacityTest extends SmallHeapFixture {
     @Test
     void warningNamesTheTopicBeforeAnythingIsRefused() {
         apply(subscribe("t", 3));
-        Command send = new SendingCommand.SendEach("t", Collections.nCopies(100, delayed()));
+        Command send = delayed("t", 100);
         while (!isRejected(send) && capacity.shortage() == null) {
             apply(send);
         }

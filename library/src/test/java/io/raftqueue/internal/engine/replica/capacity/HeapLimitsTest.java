@@ -123,16 +123,12 @@ class HeapLimitsTest extends SmallHeapFixture {
         return state.usage(queue).chargedHeap();
     }
 
-    private static Command delayed(String queue, int count) {
-        return new SendingCommand.SendEach(queue, Collections.nCopies(count, delayed()));
-    }
-
     /** Returns the most that the state, the bytes in flight and the command may take together. */
     private long usedAtBoundary(Command command) {
         long admitted = 0;
         long refused = 600_000;
         while (refused - admitted > 1) {
-            Growth inFlight = Growth.of(new SendingCommand.SendEach("other", List.of(delayed())), state::stats);
+            Growth inFlight = Growth.of(delayed("other", 1), state::stats);
             inFlight.heap.bytes = (admitted + refused) / 2;
             capacity.reserve(inFlight);
             if (isRejected(command)) {

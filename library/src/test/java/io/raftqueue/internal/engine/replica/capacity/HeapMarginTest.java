@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.replica.capacity;
 
+import static io.raftqueue.internal.engine.queue.TestCommands.sendCopies;
 import static io.raftqueue.internal.model.command.Subscriptions.subscribe;
 import static io.raftqueue.internal.model.command.Subscriptions.subscriber;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -10,9 +11,6 @@ import io.raftqueue.internal.base.heap.HeapBudget;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.ConfigureOptions;
 import io.raftqueue.internal.model.command.QueueMetadata;
-import io.raftqueue.internal.model.command.SendingCommand;
-import java.util.Collections;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
@@ -41,10 +39,7 @@ class HeapMarginTest extends SmallHeapFixture {
         fillWithTenants("q", 2, 100);
 
         for (int queue = 1; queue < 12; queue++) {
-            Command batch = new SendingCommand.SendEach("idle" + queue, Collections.nCopies(2_500, delayed()));
-            if (!isRejected(batch)) {
-                apply(batch);
-            }
+            applyIfAdmitted(delayed("idle" + queue, 2_500));
         }
 
         assertThat(rejection(sendAs("new", 1))).isNull();
@@ -64,11 +59,10 @@ class HeapMarginTest extends SmallHeapFixture {
             fillWithTenants("idle" + queue, 1, 100);
         }
 
-        assertThat(isRejected(new SendingCommand.SendEach("s0", Collections.nCopies(1_500, delayed()))))
+        assertThat(isRejected(delayed("s0", 1_500)))
                 .as("a batch of the same size")
                 .isTrue();
-        assertThat(rejection(new SendingCommand.SendEach("t", List.of(ofTenant("new")))))
-                .isNull();
+        assertThat(rejection(sendCopies("t", 1, ofTenant("new")))).isNull();
     }
 
     /** The topic holds the keys, and is the largest of the queues that a send grows. */
@@ -78,26 +72,18 @@ class HeapMarginTest extends SmallHeapFixture {
         apply(subscribe("t", subscriber("q", false)));
         fillWithLabelsExcept(20_000);
         int sent = 0;
-        for (long before = -1; before < serial; ) {
-            before = serial;
+        for (long before = -1; before < state.appliedIndex(); ) {
+            before = state.appliedIndex();
             for (int tenant = 0; tenant < 8; tenant++) {
-                Command send = withKeys
-                        ? keyedAs("large" + tenant, sent++)
-                        : new SendingCommand.SendEach("t", List.of(ofTenant("large" + tenant)));
-                if (!isRejected(send)) {
-                    apply(send);
-                }
+                applyIfAdmitted(
+                        withKeys ? keyedAs("large" + tenant, sent++) : sendCopies("t", 1, ofTenant("large" + tenant)));
             }
             for (int queue = 0; queue < 12; queue++) {
-                Command send = new SendingCommand.SendEach("idle" + queue, Collections.nCopies(8, delayed()));
-                if (!isRejected(send)) {
-                    apply(send);
-                }
+                applyIfAdmitted(delayed("idle" + queue, 8));
             }
         }
 
-        assertThat(rejection(new SendingCommand.SendEach("t", List.of(ofTenant("new")))))
-                .isNull();
+        assertThat(rejection(sendCopies("t", 1, ofTenant("new")))).isNull();
     }
 
     /** Leaves these bytes beside the margin of a heap of 32 MB. Labels stand for the messages of many medium queues. */
@@ -117,14 +103,10 @@ class HeapMarginTest extends SmallHeapFixture {
     }
 
     private void fillWithTenants(String queue, int tenants, int batchSize) {
-        for (long before = -1; before < serial; ) {
-            before = serial;
+        for (long before = -1; before < state.appliedIndex(); ) {
+            before = state.appliedIndex();
             for (int tenant = 0; tenant < tenants; tenant++) {
-                Command send =
-                        new SendingCommand.SendEach(queue, Collections.nCopies(batchSize, ofTenant("large" + tenant)));
-                if (!isRejected(send)) {
-                    apply(send);
-                }
+                applyIfAdmitted(sendCopies(queue, batchSize, ofTenant("large" + tenant)));
             }
         }
     }

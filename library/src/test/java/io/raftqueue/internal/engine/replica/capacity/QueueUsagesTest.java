@@ -1,15 +1,13 @@
 package io.raftqueue.internal.engine.replica.capacity;
 
+import static io.raftqueue.internal.engine.queue.TestCommands.applyNext;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftqueue.internal.engine.queue.Changes;
 import io.raftqueue.internal.engine.queue.QueueState;
 import io.raftqueue.internal.model.command.Command;
-import io.raftqueue.internal.model.command.CommandBatch;
 import io.raftqueue.internal.model.command.MessageBody;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -20,11 +18,9 @@ class QueueUsagesTest {
 
     private QueueState state = new QueueState(10);
     private final QueueUsages usages = new QueueUsages(() -> state);
-    private long serial;
 
     private void apply(Command command) {
-        serial++;
-        state.apply(serial, 0, new CommandBatch(new UUID(1, 1), 1, serial, List.of(command)), Changes.NONE);
+        applyNext(state, 0, command);
         usages.measure();
     }
 

@@ -11,6 +11,8 @@ import static io.raftqueue.internal.base.text.UsagePart.REQUESTS;
 import static io.raftqueue.internal.base.text.UsagePart.RESULTS;
 import static io.raftqueue.internal.base.text.UsagePart.RETRY_RECORDS;
 import static io.raftqueue.internal.base.text.UsagePart.TRACKED_MESSAGES;
+import static io.raftqueue.internal.engine.queue.TestCommands.ackOf;
+import static io.raftqueue.internal.engine.queue.TestCommands.deliveries;
 import static io.raftqueue.internal.engine.replica.capacity.CapacityRefusal.EXPIRY_TIMES;
 import static io.raftqueue.internal.engine.replica.capacity.CapacityRefusal.FIRST_PROGRESS;
 import static io.raftqueue.internal.engine.replica.capacity.CapacityRefusal.JVM_HEAP;
@@ -27,6 +29,7 @@ import static io.raftqueue.internal.engine.replica.capacity.CapacityRefusal.TENA
 import static io.raftqueue.internal.engine.replica.capacity.CapacityRefusal.TENANT_HEAP;
 import static io.raftqueue.internal.engine.replica.capacity.CapacityRefusal.WATERMARK;
 import static io.raftqueue.internal.engine.replica.capacity.SmallHeapFixture.PLAIN;
+import static io.raftqueue.internal.engine.replica.capacity.SmallHeapFixture.delayed;
 import static io.raftqueue.internal.engine.replica.capacity.SmallHeapFixture.keyed;
 import static io.raftqueue.internal.model.command.Subscriptions.subscribe;
 import static io.raftqueue.internal.model.command.Subscriptions.subscriber;
@@ -221,10 +224,6 @@ class RemediesTest {
                 .hasMessageContaining("the limit for large ones is " + ByteText.of(SmallNode.HEAP / 8 * 5));
     }
 
-    private static Command delayed(String queue, int count) {
-        return new SendEach(queue, Collections.nCopies(count, SmallHeapFixture.delayed()));
-    }
-
     /** Returns a batch of twenty messages with new keys. */
     private static Command keys(String queue, int batch, Map<String, String> headers) {
         return new SendEach(
@@ -326,8 +325,8 @@ class RemediesTest {
         var leased = (Result.Leased) node.apply(new DeliveryCommand.Lease("q", 300, 3_600_000, 0, 7));
         node.fill(n -> delayed("q", 20));
         node.apply(delayed("q", 1_000));
-        return node.fill(n -> new StoreProgress(
-                "q", leased.queueUid(), SmallNode.deliveries(leased).get(n), PLAIN));
+        return node.fill(n ->
+                new StoreProgress("q", leased.queueUid(), deliveries(leased).get(n), PLAIN));
     }
 
     private static Command expiryTimes(SmallNode node) {
@@ -357,7 +356,7 @@ class RemediesTest {
         return node.fill(n -> {
             node.apply(new Command.Send("q", PLAIN));
             var leased = (Result.Leased) node.apply(SmallNode.lease("q"));
-            var ack = new DeliveryCommand.Ack("q", leased.queueUid(), SmallNode.deliveries(leased));
+            var ack = ackOf("q", leased);
             node.apply(new AckWithResults(ack, List.of(0), List.of(LARGE)));
             return new Command.Send("q", NOTE);
         });
@@ -389,6 +388,6 @@ class RemediesTest {
             node.apply(new Command.SendAll("q", Collections.nCopies(1, PLAIN)));
             node.fail("q", NOTE);
         }
-        return new StoreProgress("q", job.queueUid(), SmallNode.deliveries(job).get(0), NOTE);
+        return new StoreProgress("q", job.queueUid(), deliveries(job).get(0), NOTE);
     }
 }

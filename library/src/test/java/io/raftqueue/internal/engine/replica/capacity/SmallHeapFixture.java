@@ -1,15 +1,15 @@
 package io.raftqueue.internal.engine.replica.capacity;
 
+import static io.raftqueue.internal.engine.queue.TestCommands.applyNext;
+import static io.raftqueue.internal.engine.queue.TestCommands.nackOf;
+import static io.raftqueue.internal.engine.queue.TestCommands.sendCopies;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.internal.base.heap.HeapBudget;
 import io.raftqueue.internal.base.text.ReservedHeaders;
-import io.raftqueue.internal.engine.queue.BatchResult;
-import io.raftqueue.internal.engine.queue.Changes;
 import io.raftqueue.internal.engine.queue.QueueState;
 import io.raftqueue.internal.model.command.Command;
-import io.raftqueue.internal.model.command.CommandBatch;
 import io.raftqueue.internal.model.command.DeliveryCommand;
 import io.raftqueue.internal.model.command.DeliveryCommand.NackType;
 import io.raftqueue.internal.model.command.MessageBody;
@@ -18,8 +18,6 @@ import io.raftqueue.internal.model.command.SendingCommand;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
-import java.util.stream.LongStream;
 
 /** A state and its admission. Its 600,000 bytes of heap hold some ten thousand tracked messages. */
 abstract class SmallHeapFixture {
@@ -34,7 +32,7 @@ abstract class SmallHeapFixture {
             new QueueUsages(() -> this.state),
             () -> 0);
     QueueState state = new QueueState();
-    long serial;
+
     long time;
 
     static Command keyed(String queue, int number) {
@@ -60,7 +58,7 @@ abstract class SmallHeapFixture {
     }
 
     static Command sendAs(String tenant, int count) {
-        return new SendingCommand.SendEach("q", Collections.nCopies(count, ofTenant(tenant)));
+        return sendCopies("q", count, ofTenant(tenant));
     }
 
     static SendingCommand.OutgoingMessage ofTenant(String tenant) {
@@ -72,7 +70,7 @@ abstract class SmallHeapFixture {
         assertThat(List.of(
                         new DeliveryCommand.Lease(queue, 1, 0, 0, 7),
                         new Command.Send(queue, GROUPED),
-                        new SendingCommand.SendEach(queue, Collections.nCopies(100, delayed())),
+                        delayed(queue, 100),
                         keyed(queue, 0)))
                 .noneMatch(this::isRejected);
         assertThat(capacity.refusesLeases(queue) || capacity.refusesSends(queue))
@@ -82,7 +80,7 @@ abstract class SmallHeapFixture {
     int fillWithDelayed(String queue) {
         int sent = 0;
         for (int count : List.of(100, 1)) {
-            Command send = new SendingCommand.SendEach(queue, Collections.nCopies(count, delayed()));
+            Command send = delayed(queue, count);
             for (; !isRejected(send) && sent < 100_000; sent += count) {
                 apply(send);
             }
@@ -104,17 +102,11 @@ abstract class SmallHeapFixture {
         apply(new Command.SendAll(queue, Collections.nCopies(100, PLAIN)));
         var leased =
                 (Result.Leased) apply(capacity.restrict(new DeliveryCommand.Lease(queue, 100, 0, 0, 7), state::stats));
-        apply(new DeliveryCommand.Nack(queue, leased.queueUid(), deliveries(leased), failure, 1_000, null));
+        apply(nackOf(queue, leased, failure, 1_000, null));
         if (leased.count() < 100) {
             apply(new Command.Take(queue, 100 - leased.count()));
         }
         return leased.count();
-    }
-
-    static List<DeliveryCommand.Delivery> deliveries(Result.Leased leased) {
-        return LongStream.range(leased.firstId(), leased.firstId() + leased.count())
-                .mapToObj(id -> new DeliveryCommand.Delivery(id, leased.entry()))
-                .toList();
     }
 
     static DeliveryCommand.Lease lease() {
@@ -125,8 +117,26 @@ abstract class SmallHeapFixture {
         return new SendingCommand.OutgoingMessage(PLAIN, 1_000, -1);
     }
 
+    static Command delayed(String queue, int count) {
+        return sendCopies(queue, count, delayed());
+    }
+
+    void applyIfAdmitted(Command command) {
+        if (!isRejected(command)) {
+            apply(command);
+        }
+    }
+
+    /** Ends the delays of the messages in the queue q. */
+    void endDelays() {
+        time = 1_000;
+        while (state.findDueQueue(time) != null) {
+            apply(new DeliveryCommand.PassTime("q"));
+        }
+    }
+
     static Command sendDelayed() {
-        return new SendingCommand.SendEach("q", List.of(delayed()));
+        return delayed("q", 1);
     }
 
     boolean isRejected(Command command) {
@@ -139,10 +149,6 @@ abstract class SmallHeapFixture {
     }
 
     Result apply(Command command) {
-        serial++;
-        var batch = new CommandBatch(new UUID(1, 1), 1, serial, List.of(command));
-        return ((BatchResult.Applied) state.apply(serial, time, batch, Changes.NONE))
-                .results()
-                .get(0);
+        return applyNext(state, time, command);
     }
 }

@@ -1,15 +1,14 @@
 package io.raftqueue.internal.engine.replica.capacity;
 
+import static io.raftqueue.internal.engine.queue.TestCommands.applyNext;
+import static io.raftqueue.internal.engine.queue.TestCommands.deliveries;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.internal.base.heap.HeapBudget;
 import io.raftqueue.internal.base.text.Shortage;
-import io.raftqueue.internal.engine.queue.BatchResult;
-import io.raftqueue.internal.engine.queue.Changes;
 import io.raftqueue.internal.engine.queue.QueueState;
 import io.raftqueue.internal.model.command.Command;
-import io.raftqueue.internal.model.command.CommandBatch;
 import io.raftqueue.internal.model.command.DeliveryCommand;
 import io.raftqueue.internal.model.command.MessageBody;
 import io.raftqueue.internal.model.command.Result;
@@ -21,7 +20,6 @@ import java.util.Objects;
 import java.util.UUID;
 import java.util.function.Function;
 import java.util.function.IntFunction;
-import java.util.stream.LongStream;
 
 /**
  * The real state and its admission for both resources. The log is modelled: it takes what the queues hold, and its index grows with
@@ -46,8 +44,6 @@ final class SmallNode {
 
     HeapCapacity heap = heapOf(HEAP);
     final DiskCapacity disk = new DiskCapacity(usages, this::nanos);
-
-    private long serial;
 
     /** Advances by itself, because the ranking of the largest users is cached for a second. */
     private long nanos;
@@ -121,25 +117,13 @@ final class SmallNode {
     }
 
     Result apply(Command command) {
-        serial++;
-        var batch = new CommandBatch(SELF, 1, serial, List.of(command));
-        Result result = ((BatchResult.Applied) state.apply(serial, time, batch, Changes.NONE))
-                .results()
-                .get(0);
+        Result result = applyNext(state, time, command);
         assertThat(result).isNotInstanceOf(Result.Refused.class);
         return result;
     }
 
     static DeliveryCommand.Lease lease(String queue) {
         return new DeliveryCommand.Lease(queue, 100, 0, 0, 7, null, true, 0);
-    }
-
-    static List<DeliveryCommand.Delivery> deliveries(Result leased) {
-        return leased.parts().stream()
-                .map(Result.Leased.class::cast)
-                .flatMap(run -> LongStream.range(run.firstId(), run.firstId() + run.count())
-                        .mapToObj(id -> new DeliveryCommand.Delivery(id, run.entry())))
-                .toList();
     }
 
     /** Leases messages through admission, and rejects them. Returns false if it got none. */

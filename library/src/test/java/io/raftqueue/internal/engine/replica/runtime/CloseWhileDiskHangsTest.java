@@ -1,10 +1,11 @@
 package io.raftqueue.internal.engine.replica.runtime;
 
+import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.blockRaftThread;
+import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.deadlineIn;
+import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.startStandalone;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftqueue.NodeOptions.Begin;
-import io.raftqueue.internal.engine.replica.CoreProbe;
 import io.raftqueue.internal.model.backend.OpenCall;
 import io.raftqueue.simulation.Threads;
 import java.nio.file.Path;
@@ -34,16 +35,10 @@ class CloseWhileDiskHangsTest {
 
     @BeforeEach
     void startAndBlockRaftThread() {
-        String address = ReplicasFixture.freeAddresses(1).get(0);
-        replica = ReplicasFixture.start("hanging", directory, new Begin.Standalone(), address, List.of());
+        replica = startStandalone("hanging", directory);
         handle = replica.unwrap(RaftHandle.class, Runnable::run);
-        replica.readBarrier(ReplicasFixture.deadlineIn(Duration.ofMinutes(1))).join();
-        var blocked = new CompletableFuture<Void>();
-        CoreProbe.environment(replica.core).raftThread().accept(() -> {
-            blocked.complete(null);
-            disk.join();
-        });
-        blocked.join();
+        replica.readBarrier(deadlineIn(Duration.ofMinutes(1))).join();
+        blockRaftThread(replica, disk);
     }
 
     @AfterEach
@@ -66,12 +61,7 @@ class CloseWhileDiskHangsTest {
     @Test
     void callReportedAsNotAppliedNeverStarts() {
         var call = new OpenCall<Void>(
-                new CompletableFuture<>(),
-                ignored -> {},
-                0,
-                true,
-                ReplicasFixture.deadlineIn(Duration.ofMinutes(1)),
-                0);
+                new CompletableFuture<>(), ignored -> {}, 0, true, deadlineIn(Duration.ofMinutes(1)), 0);
         replica.core.calls().admit(call);
 
         replica.close(false, TIMEOUT);

@@ -1,5 +1,11 @@
 package io.raftqueue.internal.engine.replica.runtime;
 
+import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.QUEUE;
+import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.blockRaftThread;
+import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.body;
+import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.deadlineIn;
+import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.onRaftThread;
+import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.startStandalone;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -79,12 +85,12 @@ class ClosingWhileFailingTest {
         List<CompletableFuture<Result>> calls = new ArrayList<>();
         for (int i = 0; i < CALLS; i++) {
             calls.add(replica.submit(
-                    new Command.Purge(ReplicasFixture.QUEUE),
-                    ReplicasFixture.deadlineIn(Duration.ofHours(1)),
+                    new Command.Purge(QUEUE),
+                    deadlineIn(Duration.ofHours(1)),
                     result -> lateResults.incrementAndGet()));
         }
         CompletableFuture<Void> started = new CompletableFuture<>();
-        CoreProbe.environment(replica.core).raftThread().accept(() -> {
+        onRaftThread(replica, () -> {
             started.complete(null);
             await().pollInterval(Duration.ofMillis(1)).until(ClosingWhileFailingTest::isStopping);
             throw new IllegalStateException("broken while it is being closed");
@@ -100,14 +106,11 @@ class ClosingWhileFailingTest {
 
     @Test
     void callThatFailsTheNodeCompletes() throws Exception {
-        String address = ReplicasFixture.freeAddresses(1).get(0);
-        RunningReplica replica = ReplicasFixture.start("node01", directory, new Begin.Standalone(), address, List.of());
-        replica.submit(
-                        new Command.Send(ReplicasFixture.QUEUE, ReplicasFixture.body("a")),
-                        ReplicasFixture.deadlineIn(Duration.ofMinutes(1)))
+        RunningReplica replica = startStandalone("node01", directory);
+        replica.submit(new Command.Send(QUEUE, body("a")), deadlineIn(Duration.ofMinutes(1)))
                 .join();
         CompletableFuture<QueueBackend.Messages> call = replica.messages(
-                ReplicasFixture.QUEUE,
+                QUEUE,
                 new AbstractSet<StoredState>() {
                     @Override
                     public Iterator<StoredState> iterator() {
@@ -130,13 +133,8 @@ class ClosingWhileFailingTest {
     void closeReturnsWhileDiskHangsAndFinishesLater() throws Exception {
         RunningReplica replica = startWithoutQuorum();
         var disk = new CompletableFuture<Void>();
-        CompletableFuture<Void> call = replica.readBarrier(ReplicasFixture.deadlineIn(Duration.ofHours(1)));
-        var blocked = new CompletableFuture<Void>();
-        CoreProbe.environment(replica.core).raftThread().accept(() -> {
-            blocked.complete(null);
-            disk.join();
-        });
-        blocked.join();
+        CompletableFuture<Void> call = replica.readBarrier(deadlineIn(Duration.ofHours(1)));
+        blockRaftThread(replica, disk);
         try {
             CompletableFuture.runAsync(() -> {
                         replica.close(false, Duration.ofMillis(50));
@@ -172,13 +170,13 @@ class ClosingWhileFailingTest {
                 // If the Raft thread is late, this loop reaches the limit of waiting calls first.
                 Throwable failure;
                 do {
-                    failure = replica.readBarrier(ReplicasFixture.deadlineIn(Duration.ofMinutes(1)))
+                    failure = replica.readBarrier(deadlineIn(Duration.ofMinutes(1)))
                             .handle((done, e) -> e)
                             .getNow(null);
                 } while (failure == null || failure instanceof OverloadedException);
                 exceptionTypes.add(failure.getClass());
             });
-            CoreProbe.environment(replica.core).raftThread().accept(() -> {
+            onRaftThread(replica, () -> {
                 throw new IllegalStateException("broken while it is called");
             });
             caller.join();
@@ -190,9 +188,8 @@ class ClosingWhileFailingTest {
     /** An application may retry indefinitely, and other nodes in the JVM need the heap. */
     @Test
     void callsToFailedNodeReportCauseAndLeakNoHeap() {
-        String address = ReplicasFixture.freeAddresses(1).get(0);
-        RunningReplica replica = ReplicasFixture.start("node01", directory, new Begin.Standalone(), address, List.of());
-        CoreProbe.environment(replica.core).raftThread().accept(() -> {
+        RunningReplica replica = startStandalone("node01", directory);
+        onRaftThread(replica, () -> {
             throw new IllegalStateException("broken");
         });
         await().until(() -> replica.status().role() == Role.SHUTDOWN);
@@ -202,10 +199,10 @@ class ClosingWhileFailingTest {
     }
 
     private static Throwable lastOfMany(RunningReplica replica) {
-        var send = new Command.Send(ReplicasFixture.QUEUE, ReplicasFixture.body("a"));
+        var send = new Command.Send(QUEUE, body("a"));
         CompletableFuture<Result> last = new CompletableFuture<>();
         for (int i = 0; i <= OpenCalls.MAX_WAITING; i++) {
-            last = replica.submit(send, ReplicasFixture.deadlineIn(Duration.ofMinutes(1)));
+            last = replica.submit(send, deadlineIn(Duration.ofMinutes(1)));
         }
         return last.handle((done, failure) -> failure).join();
     }
@@ -217,10 +214,8 @@ class ClosingWhileFailingTest {
             int follower = cluster.follower();
             RunningReplica via = cluster.replica(follower);
             await().until(via::hasLeader);
-            CompletableFuture<?> join = via.join(
-                    "node04",
-                    ReplicasFixture.freeAddresses(1).get(0),
-                    ReplicasFixture.deadlineIn(Duration.ofMinutes(1)));
+            CompletableFuture<?> join =
+                    via.join("node04", ReplicasFixture.freeAddresses(1).get(0), deadlineIn(Duration.ofMinutes(1)));
             CompletableFuture.runAsync(() -> {}, CoreProbe.environment(via.core).raftThread()::accept)
                     .join(); // the request has been sent
             cluster.kill(follower);

@@ -1,11 +1,11 @@
 package io.raftqueue.internal.engine.replica.runtime;
 
+import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.blockRaftThread;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.internal.base.time.ManualClock;
-import io.raftqueue.internal.engine.replica.CoreProbe;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.Result;
 import io.raftqueue.internal.node.LeaderShutdown;
@@ -54,7 +54,9 @@ class GracefulShutdownTest {
         List<CompletableFuture<Result>> calls = new ArrayList<>();
         CompletableFuture<Void> stopped;
         try {
-            IntStream.rangeClosed(1, 3).filter(i -> i != leader).forEach(i -> pause(cluster.replica(i), resume));
+            IntStream.rangeClosed(1, 3)
+                    .filter(i -> i != leader)
+                    .forEach(i -> blockRaftThread(cluster.replica(i), resume));
             for (int i = 0; i < sends; i++) {
                 calls.add(cluster.send(leader, "m" + i));
             }
@@ -66,16 +68,6 @@ class GracefulShutdownTest {
         }
         stopped.join();
         return calls;
-    }
-
-    /** Blocks the Raft thread until {@code resume} completes. */
-    private static void pause(RunningReplica replica, CompletableFuture<Void> resume) {
-        var paused = new CompletableFuture<Void>();
-        CoreProbe.environment(replica.core).raftThread().accept(() -> {
-            paused.complete(null);
-            resume.join();
-        });
-        paused.join();
     }
 
     @Test

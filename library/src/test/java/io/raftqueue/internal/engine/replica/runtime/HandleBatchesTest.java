@@ -1,5 +1,7 @@
 package io.raftqueue.internal.engine.replica.runtime;
 
+import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.QUEUE;
+import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.body;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -57,7 +59,7 @@ class HandleBatchesTest {
                 .jmx(false)
                 .diskWatermarkBytes(0)
                 .start();
-        queue = node.queue(ReplicasFixture.QUEUE, PayloadCodec.string());
+        queue = node.queue(QUEUE, PayloadCodec.string());
         node.awaitReady(Duration.ofSeconds(20));
         handle = node.unwrap(RaftHandle.class);
     }
@@ -76,7 +78,7 @@ class HandleBatchesTest {
     }
 
     private static Command send(String text) {
-        return new Command.Send(ReplicasFixture.QUEUE, ReplicasFixture.body(text));
+        return new Command.Send(QUEUE, body(text));
     }
 
     private CompletableFuture<byte[]> set(UUID sender, long epoch, long serial, Command... commands) {
@@ -135,18 +137,18 @@ class HandleBatchesTest {
 
     @Test
     void oversizedHeadersAreRejected() {
-        var message = ReplicasFixture.body("a").withHeaders(Map.of("name", "x".repeat(1 << 20)));
-        assertThatThrownBy(set(new UUID(7, 7), 1, 1, new Command.Send(ReplicasFixture.QUEUE, message))::join)
+        var message = body("a").withHeaders(Map.of("name", "x".repeat(1 << 20)));
+        assertThatThrownBy(set(new UUID(7, 7), 1, 1, new Command.Send(QUEUE, message))::join)
                 .hasCauseInstanceOf(MessageTooLargeException.class);
         assertThat(stored()).containsExactly("first");
     }
 
     @Test
     void internalCommandsAreRejected() {
-        var rewritten = new Rewritten(1, 1, 1, ReplicasFixture.body("other"));
+        var rewritten = new Rewritten(1, 1, 1, body("other"));
         for (Command internal : List.of(
-                new DeliveryCommand.PassTime(ReplicasFixture.QUEUE),
-                new Rewrite(ReplicasFixture.QUEUE, 1, List.of(rewritten)),
+                new DeliveryCommand.PassTime(QUEUE),
+                new Rewrite(QUEUE, 1, List.of(rewritten)),
                 new ClientCommand(1, 1, 0, send("b")))) {
             assertThatThrownBy(set(new UUID(7, 7), 1, 1, send("a"), internal)::join)
                     .hasCauseInstanceOf(IllegalArgumentException.class);

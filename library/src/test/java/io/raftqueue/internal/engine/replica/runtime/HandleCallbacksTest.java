@@ -3,6 +3,7 @@ package io.raftqueue.internal.engine.replica.runtime;
 import static io.raftqueue.Role.CANDIDATE;
 import static io.raftqueue.Role.FOLLOWER;
 import static io.raftqueue.Role.LEADER;
+import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.onRaftThread;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -17,7 +18,6 @@ import io.raftqueue.StorageFullException;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.base.heap.HeapBudget;
 import io.raftqueue.internal.base.time.Clock;
-import io.raftqueue.internal.engine.replica.CoreProbe;
 import io.raftqueue.internal.member.MemberNode;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.CommandBatch;
@@ -98,18 +98,14 @@ class HandleCallbacksTest {
         return handle.raft().setAsync(batch, 0, batch.length, null);
     }
 
-    private void onRaftThread(Runnable task) {
-        CoreProbe.environment(replica.core).raftThread().accept(task);
-    }
-
     private void changeRole(io.raftqueue.Role from, io.raftqueue.Role to) {
-        onRaftThread(() -> replica.roleChanged(from, to, 1));
+        onRaftThread(replica, () -> replica.roleChanged(from, to, 1));
     }
 
     @Test
     void aCallbackMayCallAgainAndCloseTheNode() throws InterruptedException {
         start(DEFAULT_TIMEOUT, 0);
-        onRaftThread(disk::join); // so that the callback is registered before the result arrives
+        onRaftThread(replica, disk::join); // so that the callback is registered before the result arrives
         CompletableFuture<Void> closed = set().thenRun(() -> {
             set().join();
             node.close();
@@ -124,7 +120,7 @@ class HandleCallbacksTest {
     @Test
     void callTimesOutWhileDiskHangs() throws InterruptedException {
         start(Duration.ofMillis(100), 0);
-        onRaftThread(disk::join);
+        onRaftThread(replica, disk::join);
         CompletableFuture<byte[]> call = set();
 
         fastAwait.until(call::isDone);
@@ -189,7 +185,7 @@ class HandleCallbacksTest {
     void roleListenerIsNotifiedWhenLeaderFails() throws InterruptedException {
         start(DEFAULT_TIMEOUT, 0);
         handle.addRoleListener(roles::add);
-        onRaftThread(() -> {
+        onRaftThread(replica, () -> {
             throw new IllegalStateException("broken");
         });
 

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.replica.runtime;
 
+import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.deadlineIn;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -38,7 +39,7 @@ class HandleProtocolTest {
         replica = ReplicasFixture.start(ID, directory, new Begin.Standalone(), address, List.of());
         handle = replica.unwrap(RaftHandle.class, Runnable::run);
         var send = new Command.Send(ReplicasFixture.QUEUE, ReplicasFixture.body("a"));
-        replica.submit(send, ReplicasFixture.deadlineIn(Duration.ofSeconds(30))).join();
+        replica.submit(send, deadlineIn(Duration.ofSeconds(30))).join();
     }
 
     @AfterEach

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.replica.runtime;
 
+import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.deadlineIn;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -69,7 +70,7 @@ class OutOfMemoryAtStartupTest {
             int follower = cluster.follower();
             IntStream.range(0, queues)
                     .mapToObj(i -> new Command.Send("queue" + i, ReplicasFixture.body("a")))
-                    .map(send -> cluster.replica(follower).submit(send, ReplicasFixture.deadlineIn(TIMEOUT)))
+                    .map(send -> cluster.replica(follower).submit(send, deadlineIn(TIMEOUT)))
                     .toList()
                     .forEach(CompletableFuture::join);
             cluster.node(follower).snapshot().join();

@@ -1,5 +1,7 @@
 package io.raftqueue.internal.engine.replica.runtime;
 
+import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.QUEUE;
+import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.body;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -45,8 +47,8 @@ class RaftHandleTest {
     void setAsyncWorksOnLeader() throws Exception {
         try (var cluster = new ReplicasFixture(directory, 3)) {
             int leader = cluster.awaitLeader();
-            byte[] batch = CommandCodec.encode(new CommandBatch(
-                    new UUID(7, 7), 1, 1, List.of(new Command.Send(ReplicasFixture.QUEUE, ReplicasFixture.body("a")))));
+            byte[] batch = CommandCodec.encode(
+                    new CommandBatch(new UUID(7, 7), 1, 1, List.of(new Command.Send(QUEUE, body("a")))));
             byte[] response =
                     handle(cluster, leader).setAsync(batch, 0, batch.length).get(60, TimeUnit.SECONDS);
             assertThat(ResultCodec.decode(response)).hasSize(1).first().isInstanceOf(Result.Sent.class);

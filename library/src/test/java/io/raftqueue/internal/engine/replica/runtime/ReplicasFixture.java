@@ -5,6 +5,7 @@ import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.RaftNodeBuilder;
 import io.raftqueue.TestNodes;
 import io.raftqueue.internal.base.heap.HeapBudget;
+import io.raftqueue.internal.engine.replica.CoreProbe;
 import io.raftqueue.internal.engine.replica.ReplicaFacade;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.MessageBody;
@@ -47,6 +48,30 @@ public final class ReplicasFixture extends ClusterFixture {
 
     public static long deadlineIn(Duration time) {
         return System.nanoTime() + time.toNanos();
+    }
+
+    /** Submits a command with a deadline that no test reaches. */
+    public static CompletableFuture<Result> submit(Replica replica, Command command) {
+        return replica.submit(command, deadlineIn(TIMEOUT));
+    }
+
+    public static void onRaftThread(RunningReplica replica, Runnable task) {
+        CoreProbe.environment(replica.core).raftThread().accept(task);
+    }
+
+    /** Returns once the Raft thread is blocked, which it stays until {@code resume} completes. */
+    static void blockRaftThread(RunningReplica replica, CompletableFuture<Void> resume) {
+        var blocked = new CompletableFuture<Void>();
+        onRaftThread(replica, () -> {
+            blocked.complete(null);
+            resume.join();
+        });
+        blocked.join();
+    }
+
+    /** Starts a single replica at a free address. The caller must close it. */
+    public static RunningReplica startStandalone(String id, Path directory) {
+        return start(id, directory, new Begin.Standalone(), freeAddresses(1).get(0), List.of());
     }
 
     /** Starts a replica outside this cluster. The caller must close it. */

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.replica.runtime;
 
+import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.submit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -50,19 +51,15 @@ class SlowElectionTest {
         try (var replica = start()) {
             var sending = new SendingCommand.OutgoingMessage(ReplicasFixture.body("a"), DELAY.toMillis(), -1);
             sentAt = System.nanoTime();
-            submit(replica, new SendingCommand.SendEach(ReplicasFixture.QUEUE, List.of(sending)));
+            submit(replica, new SendingCommand.SendEach(ReplicasFixture.QUEUE, List.of(sending)))
+                    .join();
             await().until(() -> CoreProbe.clockNote(replica.core) != null);
         }
         try (var replica = start(SLOW)) {
             var take = new Command.Take(ReplicasFixture.QUEUE, 1);
-            await().until(() -> ((Result.Taken) submit(replica, take)).count() == 1);
+            await().until(() -> ((Result.Taken) submit(replica, take).join()).count() == 1);
 
             assertThat(Duration.ofNanos(System.nanoTime() - sentAt)).isGreaterThan(DELAY.minusMillis(100));
         }
-    }
-
-    private static Result submit(Replica replica, Command command) {
-        return replica.submit(command, ReplicasFixture.deadlineIn(Duration.ofMinutes(1)))
-                .join();
     }
 }

@@ -1,9 +1,13 @@
 package io.raftqueue.internal.engine.replica.runtime;
 
+import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.QUEUE;
+import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.body;
+import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.onRaftThread;
+import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.startStandalone;
+import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.submit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.internal.engine.replica.CoreProbe;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.CommandBatch;
@@ -30,7 +34,7 @@ class StalledLeaderTest {
     @Test
     @Tag("slow")
     void messageSentAtEndOfStallGetsFullTtl(@TempDir Path directory) {
-        assertSurvivesStall(directory, StalledLeaderTest::submit);
+        assertSurvivesStall(directory, ReplicasFixture::submit);
     }
 
     @Test
@@ -44,33 +48,26 @@ class StalledLeaderTest {
 
     private static void assertSurvivesStall(
             Path directory, BiFunction<RunningReplica, Command, CompletableFuture<?>> submitter) {
-        String address = ReplicasFixture.freeAddresses(1).get(0);
-        try (var replica = ReplicasFixture.start("node01", directory, new Begin.Standalone(), address, List.of())) {
-            submit(replica, new Command.Send("other", ReplicasFixture.body("first")))
-                    .join();
+        try (var replica = startStandalone("node01", directory)) {
+            submit(replica, new Command.Send("other", body("first"))).join();
             await().until(() -> CoreProbe.clockNote(replica.core) != null);
-            var sending = new SendingCommand.OutgoingMessage(ReplicasFixture.body("a"), -1, TTL.toMillis());
-            var send = new SendingCommand.SendEach(ReplicasFixture.QUEUE, List.of(sending));
+            var sending = new SendingCommand.OutgoingMessage(body("a"), -1, TTL.toMillis());
+            var send = new SendingCommand.SendEach(QUEUE, List.of(sending));
             var disk = new CompletableFuture<Void>();
             var sent = new CompletableFuture<CompletableFuture<?>>();
             // Submit from the Raft thread, so that the stall and the send are tasks of one batch.
-            CoreProbe.environment(replica.core).raftThread().accept(() -> {
-                CoreProbe.environment(replica.core).raftThread().accept(disk::join);
+            onRaftThread(replica, () -> {
+                onRaftThread(replica, disk::join);
                 sent.complete(submitter.apply(replica, send));
             });
             await().pollDelay(STALL).until(sent::isDone);
             disk.complete(null);
             sent.join().join();
-            await().until(() -> replica.queueStats(ReplicasFixture.QUEUE) != null);
+            await().until(() -> replica.queueStats(QUEUE) != null);
 
-            Result taken =
-                    submit(replica, new Command.Take(ReplicasFixture.QUEUE, 1)).join();
+            Result taken = submit(replica, new Command.Take(QUEUE, 1)).join();
 
             assertThat(((Result.Taken) taken).count()).isEqualTo(1);
         }
-    }
-
-    private static CompletableFuture<Result> submit(Replica replica, Command command) {
-        return replica.submit(command, ReplicasFixture.deadlineIn(Duration.ofMinutes(1)));
     }
 }
