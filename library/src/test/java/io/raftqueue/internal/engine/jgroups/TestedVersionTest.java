@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.raftqueue.internal.engine.replica.LoggedLines;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.URL;
+import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -20,18 +22,15 @@ class TestedVersionTest {
     @Test
     void untestedReleaseIsRefused() throws IOException {
         Path code = directory.resolve(TestedVersion.RAFT_CLASS);
-        Path metadata = directory.resolve(TestedVersion.METADATA);
         Files.createDirectories(code.getParent());
-        Files.createDirectories(metadata.getParent());
-        try (var loader = new java.net.URLClassLoader(
-                        new java.net.URL[] {directory.toUri().toURL()}, null);
+        try (var loader = loader();
                 InputStream tested = getClass().getClassLoader().getResourceAsStream(TestedVersion.RAFT_CLASS)) {
             Files.copy(tested, code);
             TestedVersion.check(loader);
 
             Files.writeString(code, "other code");
             assertThatThrownBy(() -> TestedVersion.check(loader)).hasMessageContaining("an unknown version");
-            Files.writeString(metadata, "version=1.1.5.Final");
+            write(TestedVersion.METADATA, "version=1.1.5.Final");
             assertThatThrownBy(() -> TestedVersion.check(loader))
                     .hasMessageContainingAll("has 1.1.5.Final", "depend on");
         }
@@ -40,8 +39,7 @@ class TestedVersionTest {
     @Test
     void jgroups4IsRefusedWithTheRemedy() throws IOException {
         Files.writeString(directory.resolve("JGROUPS_VERSION.properties"), "jgroups.version=4.2.30.Final");
-        try (var loader = new java.net.URLClassLoader(
-                new java.net.URL[] {directory.toUri().toURL()}, null)) {
+        try (var loader = loader()) {
             assertThatThrownBy(() -> TestedVersion.check(loader))
                     .hasMessageContainingAll("has JGroups 4.2.30.Final", "depend on org.jgroups:jgroups ");
         }
@@ -54,14 +52,17 @@ class TestedVersionTest {
         write(TestedVersion.METADATA, "version=1.1.4.Final");
         write("JGROUPS_VERSION.properties", "jgroups.version=" + jgroups);
         write("META-INF/maven/org.infinispan/infinispan-core/pom.properties", "version=" + infinispan);
-        try (var loader = new java.net.URLClassLoader(
-                        new java.net.URL[] {directory.toUri().toURL()}, null);
+        try (var loader = loader();
                 var log = new LoggedLines(TestedVersion.class)) {
             TestedVersion.check(loader);
             assertThat(log.drain())
                     .hasSize(warnings)
                     .allMatch(line -> line.matches("WARN Infinispan 16.3.3 .* depend on .*org.jgroups:jgroups.*"));
         }
+    }
+
+    private URLClassLoader loader() throws IOException {
+        return new URLClassLoader(new URL[] {directory.toUri().toURL()}, null);
     }
 
     private void write(String resource, String text) throws IOException {

@@ -201,9 +201,7 @@ class SharedBodiesTest {
         Node node = new Node().subscribe("all", 2).subscribe("rare", 2).publish(30, 1_000);
         node.apply(new Command.Take("all0", 100), new Command.Take("rare1", 3));
         node.snapshot();
-
         var origin = new BackupOrigin(1_790_000_000_000L, new ClockCheckpoint(1, 700, 0, true));
-
         var empty = new Node();
         BackupReader.restore(new ByteArrayInputStream(LogFixture.backup(node.log, origin)), empty.log);
         Node restored = empty.restarted();

@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import io.raftqueue.Transport;
 import io.raftqueue.internal.base.heap.MemoryLimits;
 import io.raftqueue.internal.base.text.HostPort;
-import io.raftqueue.internal.base.wire.ByteParts;
 import io.raftqueue.simulation.FreePorts;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -81,10 +80,7 @@ class FirstFrameTest {
             }
             await().until(() -> receiver.nonMemberRejected);
 
-            byte[] payload = new byte[FRAME_BYTES];
-            ByteBuffer frame = ByteBuffer.allocate(Frames.HEADER + payload.length);
-            Frames.writeHeader(frame, ByteParts.of(payload));
-            greet(at, MEMBER, open).write(frame.put(payload).array());
+            greet(at, MEMBER, open).write(FramesTest.frame(new byte[FRAME_BYTES]));
 
             assertThat(receiver.received.get()).isEqualTo(FRAME_BYTES);
         } finally {

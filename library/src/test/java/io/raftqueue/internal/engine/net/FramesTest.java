@@ -10,6 +10,7 @@ import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.EOFException;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Random;
@@ -19,7 +20,7 @@ import org.junit.jupiter.api.Test;
 /** A frame arrives intact, or the connection is closed. */
 @Tag("deterministic")
 public class FramesTest {
-    private static byte[] frame(byte[] payload) {
+    public static byte[] frame(byte[] payload) {
         ByteBuffer bytes = ByteBuffer.allocate(Frames.HEADER + payload.length);
         Frames.writeHeader(bytes, ByteParts.of(payload));
         return bytes.put(payload).array();
@@ -27,6 +28,17 @@ public class FramesTest {
 
     public static byte[] read(DataInputStream in) throws IOException {
         return Frames.readPayload(in, Frames.readLength(in)).array();
+    }
+
+    static String readText(DataInputStream in) throws IOException {
+        return new String(read(in), UTF_8);
+    }
+
+    /** Returns the stream, positioned behind its greeting. */
+    static DataInputStream afterGreeting(InputStream stream) throws IOException {
+        var in = new DataInputStream(stream);
+        Frames.readGreeting(Transport.DIRECT, in);
+        return in;
     }
 
     private static DataInputStream in(byte[] bytes) {

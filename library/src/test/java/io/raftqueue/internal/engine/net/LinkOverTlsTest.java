@@ -89,7 +89,7 @@ class LinkOverTlsTest {
         DataInputStream secure = null;
         try (Socket plain = member.accept()) {
             var keepAlive = new KeepAlive(Transport.DIRECT, plain.getInputStream(), plain.getOutputStream());
-            DataInputStream in = readGreeting(keepAlive);
+            DataInputStream in = FramesTest.afterGreeting(keepAlive);
             member.setSoTimeout(100);
             while (secure == null) {
                 keepAlive.sendIfDue(); // it is alive, but reads nothing
@@ -102,7 +102,7 @@ class LinkOverTlsTest {
             assertThat(FramesTest.read(in)).isEqualTo(large);
             assertThat(in.read()).as("the end of the plain connection").isEqualTo(-1);
         }
-        assertThat(new String(FramesTest.read(secure), UTF_8)).isEqualTo("next");
+        assertThat(FramesTest.readText(secure)).isEqualTo("next");
     }
 
     /** Members may have moved, so that another one now has this address. */
@@ -114,8 +114,8 @@ class LinkOverTlsTest {
         link.send(ByteParts.of("for node03 again".getBytes(UTF_8)), "node03");
         try (Socket socket = member.accept()) {
             DataInputStream in = overTls(socket);
-            assertThat(new String(FramesTest.read(in), UTF_8)).isEqualTo("for node02");
-            assertThat(new String(FramesTest.read(in), UTF_8)).isEqualTo("for anybody");
+            assertThat(FramesTest.readText(in)).isEqualTo("for node02");
+            assertThat(FramesTest.readText(in)).isEqualTo("for anybody");
             await().until(() -> String.valueOf(link.connectionProblem())
                     .equals("the certificate there is not that of node03: urn:raftqueue:shop:node02"));
         }
@@ -167,12 +167,6 @@ class LinkOverTlsTest {
     private DataInputStream overTls(Socket socket) throws IOException {
         var secure = peerTls.accept(socket, socket.getInputStream(), 2_000);
         assertThat(secure.identifies("node01")).isTrue();
-        return readGreeting(new KeepAlive(Transport.DIRECT, secure.input(), secure.output()));
-    }
-
-    private static DataInputStream readGreeting(KeepAlive keepAlive) throws IOException {
-        DataInputStream in = new DataInputStream(keepAlive);
-        Frames.readGreeting(Transport.DIRECT, in);
-        return in;
+        return FramesTest.afterGreeting(new KeepAlive(Transport.DIRECT, secure.input(), secure.output()));
     }
 }

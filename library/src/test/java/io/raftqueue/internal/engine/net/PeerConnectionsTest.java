@@ -125,7 +125,7 @@ class PeerConnectionsTest {
             silent.getOutputStream().write(Frames.greeting(Transport.DIRECT, MEMBER));
             await().until(() -> greeted.contains(MEMBER));
             peers.closeIdle(before + TimeUnit.SECONDS.toNanos(59));
-            silent.getOutputStream().write(frame());
+            silent.getOutputStream().write(frame(1));
             await().until(() -> received.get() == 1);
 
             peers.closeIdle(System.nanoTime() + TimeUnit.SECONDS.toNanos(61));
@@ -176,12 +176,6 @@ class PeerConnectionsTest {
         }
     }
 
-    private static byte[] frame() {
-        ByteBuffer frame = ByteBuffer.allocate(Frames.HEADER + 1);
-        Frames.writeHeader(frame, ByteParts.of(new byte[1]));
-        return frame.array();
-    }
-
     private static boolean ended(Socket socket) throws IOException {
         try {
             return socket.getInputStream().read() < 0;
@@ -198,9 +192,8 @@ class PeerConnectionsTest {
             connections.send(to, null, ByteParts.of("lost".getBytes(UTF_8)), false);
             connections.send(to, null, ByteParts.of("sent".getBytes(UTF_8)), false);
             try (Socket socket = member.accept()) {
-                var in = new DataInputStream(socket.getInputStream());
-                Frames.readGreeting(Transport.DIRECT, in);
-                assertThat(new String(FramesTest.read(in), UTF_8)).isEqualTo("sent");
+                DataInputStream in = FramesTest.afterGreeting(socket.getInputStream());
+                assertThat(FramesTest.readText(in)).isEqualTo("sent");
             }
         }
     }
@@ -233,15 +226,13 @@ class PeerConnectionsTest {
             String to = "localhost:" + member.getLocalPort();
             connections.send(to, null, ByteParts.of("data".getBytes(UTF_8)), true);
             try (Socket data = member.accept()) {
-                var dataIn = new DataInputStream(data.getInputStream());
-                Frames.readGreeting(Transport.DIRECT, dataIn);
-                assertThat(new String(FramesTest.read(dataIn), UTF_8)).isEqualTo("data");
+                DataInputStream dataIn = FramesTest.afterGreeting(data.getInputStream());
+                assertThat(FramesTest.readText(dataIn)).isEqualTo("data");
                 connections.sendPresence(to, null, ByteParts.of("up".getBytes(UTF_8)));
                 try (Socket other = member.accept()) {
-                    var otherIn = new DataInputStream(other.getInputStream());
-                    Frames.readGreeting(Transport.DIRECT, otherIn);
-                    assertThat(new String(FramesTest.read(otherIn), UTF_8)).isEqualTo("up");
-                    assertThat(new String(FramesTest.read(dataIn), UTF_8)).isEqualTo("up");
+                    DataInputStream otherIn = FramesTest.afterGreeting(other.getInputStream());
+                    assertThat(FramesTest.readText(otherIn)).isEqualTo("up");
+                    assertThat(FramesTest.readText(dataIn)).isEqualTo("up");
                 }
             }
         }
@@ -280,10 +271,7 @@ class PeerConnectionsTest {
     }
 
     private static byte[] frame(int length) {
-        byte[] payload = new byte[length];
-        ByteBuffer bytes = ByteBuffer.allocate(Frames.HEADER + length);
-        Frames.writeHeader(bytes, ByteParts.of(payload));
-        return bytes.put(payload).array();
+        return FramesTest.frame(new byte[length]);
     }
 
     /** Non-members can greet, send and reconnect as often as they like. */

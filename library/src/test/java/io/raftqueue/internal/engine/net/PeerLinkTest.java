@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.net;
 
+import static io.raftqueue.internal.engine.net.FramesTest.afterGreeting;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -68,12 +69,6 @@ class PeerLinkTest {
         return SocketChannel.open(to);
     }
 
-    private static DataInputStream readGreeting(Socket socket) throws IOException {
-        DataInputStream in = new DataInputStream(socket.getInputStream());
-        Frames.readGreeting(Transport.DIRECT, in);
-        return in;
-    }
-
     /** "localhost" often has an IPv4 and an IPv6 address, and a host in two networks has two as well. */
     @Test
     void eachAddressOfAHostIsTried() throws Exception {
@@ -103,9 +98,9 @@ class PeerLinkTest {
         }
         send(link, new byte[2 << 20]);
         try (Socket socket = member.accept()) {
-            DataInputStream in = readGreeting(socket);
+            DataInputStream in = afterGreeting(socket.getInputStream());
             for (int i = 0; i < 1_000; i++) {
-                assertThat(new String(FramesTest.read(in), UTF_8)).isEqualTo("m" + i + " ".repeat(i));
+                assertThat(FramesTest.readText(in)).isEqualTo("m" + i + " ".repeat(i));
             }
             assertThat(FramesTest.read(in)).hasSize(2 << 20);
         }
@@ -153,12 +148,14 @@ class PeerLinkTest {
     void reconnectResolvesHostAgainAndDeliversNextFrame() throws IOException {
         send(link, "first".getBytes(UTF_8));
         try (Socket socket = member.accept()) {
-            assertThat(new String(FramesTest.read(readGreeting(socket)), UTF_8)).isEqualTo("first");
+            assertThat(FramesTest.readText(afterGreeting(socket.getInputStream())))
+                    .isEqualTo("first");
         }
         await().until(() -> !link.connected());
         send(link, "again".getBytes(UTF_8));
         try (Socket socket = member.accept()) {
-            assertThat(new String(FramesTest.read(readGreeting(socket)), UTF_8)).isEqualTo("again");
+            assertThat(FramesTest.readText(afterGreeting(socket.getInputStream())))
+                    .isEqualTo("again");
         }
         assertThat(dialled.get(0)).isEqualTo(dialled.get(1)).isNotSameAs(dialled.get(1));
     }
@@ -174,7 +171,8 @@ class PeerLinkTest {
                 return dialled.size() == 2;
             });
             try (Socket fresh = member.accept()) {
-                assertThat(FramesTest.read(readGreeting(fresh))).hasSize(10);
+                assertThat(FramesTest.read(afterGreeting(fresh.getInputStream())))
+                        .hasSize(10);
                 assertThat(stale.isClosed()).isFalse();
             }
         }
@@ -191,9 +189,8 @@ class PeerLinkTest {
         });
         sends.start();
         try (Socket stale = member.accept()) {
-            DataInputStream in = new DataInputStream(
-                    new KeepAlive(Transport.DIRECT, stale.getInputStream(), stale.getOutputStream()));
-            Frames.readGreeting(Transport.DIRECT, in);
+            DataInputStream in =
+                    afterGreeting(new KeepAlive(Transport.DIRECT, stale.getInputStream(), stale.getOutputStream()));
             long until = System.nanoTime() + Duration.ofSeconds(1).toNanos();
             while (System.nanoTime() - until < 0) {
                 FramesTest.read(in);
@@ -205,7 +202,8 @@ class PeerLinkTest {
                 return dialled.size() == 2;
             });
             try (Socket fresh = member.accept()) {
-                assertThat(FramesTest.read(readGreeting(fresh))).hasSize(1 << 20);
+                assertThat(FramesTest.read(afterGreeting(fresh.getInputStream())))
+                        .hasSize(1 << 20);
                 assertThat(stale.isClosed()).isFalse();
             }
         } finally {
@@ -241,7 +239,7 @@ class PeerLinkTest {
                 return starved.connected();
             });
             try (Socket socket = member.accept()) {
-                assertThat(new String(FramesTest.read(readGreeting(socket)), UTF_8))
+                assertThat(FramesTest.readText(afterGreeting(socket.getInputStream())))
                         .isEqualTo("arrives");
             }
         } finally {
@@ -270,9 +268,8 @@ class PeerLinkTest {
     void healthyConnectionStaysOpen() throws Exception {
         send(link, new byte[10]);
         try (Socket socket = member.accept()) {
-            DataInputStream in = new DataInputStream(
-                    new KeepAlive(Transport.DIRECT, socket.getInputStream(), socket.getOutputStream()));
-            Frames.readGreeting(Transport.DIRECT, in);
+            DataInputStream in =
+                    afterGreeting(new KeepAlive(Transport.DIRECT, socket.getInputStream(), socket.getOutputStream()));
             Random random = new Random(3);
             while (clock.get() < Duration.ofSeconds(5).toNanos()) {
                 assertThat(FramesTest.read(in)).hasSize(10);

@@ -96,7 +96,6 @@ class IdempotencyKeyCapacityTest {
     @Tag("campaign")
     void deletingAQueueOrShorteningItsWindowFreesCapacity() {
         QueueState state = new QueueState();
-
         configure(state, "orders", 604_800_000);
         fillToOldLimit(state);
         var full = new Result.Refused(Result.Refusal.TOO_MANY_KEYS);
@@ -118,7 +117,6 @@ class IdempotencyKeyCapacityTest {
     @Tag("campaign")
     void queueThatFillsTheKeysLeavesAReserveToOthers() {
         QueueState state = new QueueState();
-
         fillToOldLimit(state);
         var full = new Result.Refused(Result.Refusal.TOO_MANY_KEYS);
         assertThat(send(state, 0, OLD_LIMIT, 1)).isEqualTo(full);

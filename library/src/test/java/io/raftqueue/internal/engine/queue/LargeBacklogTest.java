@@ -312,7 +312,6 @@ class LargeBacklogTest {
     }
 
     private Result apply(Command command) {
-
         Changes changes = new Changes() {
             @Override
             public void removed(long bodyQueue, long firstBody, long count) {

@@ -48,7 +48,6 @@ class LargeMessageTest {
 
     @Test
     void applyingCopiesNoPayload() {
-
         new QueueState().apply(1, 1, CommandCodec.decode(batch), Changes.NONE); // loads the classes
         var state = new QueueState();
 

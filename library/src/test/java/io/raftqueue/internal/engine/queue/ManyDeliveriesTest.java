@@ -103,7 +103,6 @@ class ManyDeliveriesTest {
     @Test
     void messagesBetweenGroupedOnesKeepTheirSizeWhenLeased() {
         MessageBody large = new MessageBody(new byte[1_000], "text/plain", Map.of(), 0, null);
-
         List<MessageBody> all = new ArrayList<>();
         for (int i = 0; i < 10_000; i++) {
             all.add(i % 10 == 0 ? large : GROUPED);
@@ -122,7 +121,6 @@ class ManyDeliveriesTest {
     @ParameterizedTest
     @ValueSource(longs = {0, 1})
     void expiredMessagesAreNeverDeliveredDuringMassExpiry(long keep) {
-
         apply(new Command.Configure("orders", Map.of(Setting.TIME_TO_LIVE, 1_000L, Setting.KEEP_EXPIRED, keep)));
         apply(new Command.SendAll("orders", Collections.nCopies(25_000, BODY)));
         apply(sendCopies("orders", 25_000, new OutgoingMessage(BODY, -1, 999)));
@@ -146,7 +144,6 @@ class ManyDeliveriesTest {
     @Test
     void oneEntryOfLevel7ExpiresAtMostTenThousandDelaysAcrossQueues() {
         level = CommandCodec.LEVEL_7;
-
         for (int queue = 1; queue <= 3; queue++) {
             var delayed = Collections.nCopies(8_000, new OutgoingMessage(BODY, 1_000, -1));
             apply(new SendingCommand.SendEach("q" + queue, delayed));
@@ -169,7 +166,6 @@ class ManyDeliveriesTest {
     /** A queue-level TTL has no per-message cost. */
     @Test
     void aMillionMessagesWithTheQueuesTimeToLiveTakeAFewKilobytesAndExpireInTime() {
-
         apply(new Command.Configure("orders", Map.of(Setting.TIME_TO_LIVE, 100_000L)));
         for (int i = 0; i < 1_000; i++) {
             time += 100;
@@ -196,7 +192,6 @@ class ManyDeliveriesTest {
     @ParameterizedTest
     @ValueSource(longs = {0, 1})
     void expiryBehindOldMessagesDoesNotStallTheNode(long keep) {
-
         List<MessageBody> mixed = new ArrayList<>();
         for (int i = 0; i < 10_000; i++) {
             mixed.add(BODY);
@@ -226,7 +221,6 @@ class ManyDeliveriesTest {
      */
     @Test
     void atMostAHundredThousandUntrackedMessagesAreDeadLetteredOnExpiry() {
-
         apply(new Command.Configure("orders", Map.of(Setting.TIME_TO_LIVE, 1_000L)));
         apply(new Command.SendAll("orders", Collections.nCopies(150_000, BODY)));
         apply(new Command.Configure("orders", Map.of(Setting.KEEP_EXPIRED, 1L)));
@@ -243,7 +237,6 @@ class ManyDeliveriesTest {
     @ParameterizedTest
     @ValueSource(longs = {0, 1})
     void takeSkipsAnExpiredHeadDuringMassExpiryInAnotherQueue(long keep) {
-
         apply(sendCopies("a", 10_000, new OutgoingMessage(BODY, 1_000, -1)));
         apply(new Command.Configure("b", Map.of(Setting.TIME_TO_LIVE, 1_000L, Setting.KEEP_EXPIRED, keep)));
         apply(new Command.Send("b", BODY));
@@ -292,7 +285,6 @@ class ManyDeliveriesTest {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void recordsOfUnreturnableMessagesAreFreed(boolean purged) {
-
         // Equal metadata of adjacent messages is stored once, so make it differ.
         List<OutgoingMessage> sends = LongStream.range(0, 1_000)
                 .mapToObj(i -> new OutgoingMessage(BODY, -1, 1_000 + i % 2))
@@ -305,7 +297,6 @@ class ManyDeliveriesTest {
     }
 
     private void takeThousandThatExpire(String queue) {
-
         apply(new Command.Configure(queue, Map.of(Setting.TIME_TO_LIVE, 1_000L)));
         apply(new Command.SendAll(queue, Collections.nCopies(1_000, BODY)));
         assertThat(((Result.Taken) apply(new Command.Take(queue, 1_000))).count())
@@ -313,7 +304,6 @@ class ManyDeliveriesTest {
     }
 
     private boolean expiresWhenReturned(String queue, long id) {
-
         long uid = Objects.requireNonNull(state.stats(queue)).uid();
         assertThat(apply(new Command.PutBack(queue, uid, List.of(new Command.Returned(id, BODY)))))
                 .isEqualTo(new Result.PutBack(1));
@@ -325,7 +315,6 @@ class ManyDeliveriesTest {
     @Test
     void ackWithSendsCanBeRetriedForTwentyMinutesUnderLoad() {
         int many = 30_000;
-
         List<SendingCommand.TargetedSend> sends =
                 List.of(new SendingCommand.TargetedSend("mails", new OutgoingMessage(BODY, -1, -1)));
         apply(new Command.SendAll("orders", Collections.nCopies(many, BODY)));
@@ -353,7 +342,6 @@ class ManyDeliveriesTest {
 
     @Test
     void backoffDoublesUntilTheTwentiethFailureDeadLetters() {
-
         apply(new Command.SendAll("orders", Collections.nCopies(50, BODY)));
         long maxDuration = 1_000;
         for (int delivery = 1; delivery < 20; delivery++) {

@@ -274,7 +274,6 @@ class QueueStateTest {
             }
         };
         int maxLeased = ReplicatedQueueStats.MAX_LEASED;
-
         apply(new Command.SendAll("orders", Collections.nCopies(maxLeased + 1, EMPTY)), changes);
         var first = (Result.Leased) apply(new DeliveryCommand.Lease("orders", maxLeased, 0, 0, 7), changes);
         assertThat(first.count()).isEqualTo(maxLeased);

@@ -25,6 +25,12 @@ public final class TestCommands {
         return new SendingCommand.SendEach(queue, Collections.nCopies(count, message));
     }
 
+    /** Sends one small message. A duration of -1 stands for the queue's setting. */
+    public static Command timedSend(String queue, long delayMillis, long timeToLiveMillis) {
+        var body = new MessageBody(new byte[] {'a'}, "text/plain", Map.of(), 0, null);
+        return sendCopies(queue, 1, new OutgoingMessage(body, delayMillis, timeToLiveMillis));
+    }
+
     /** Sets the dead-letter queue, which must exist. */
     public static Command deadLetterQueue(String queue, String target) {
         var options = new ConfigureOptions(ConfigureOptions.Precondition.NONE, target, Map.of(), Set.of(), 0);

@@ -1,6 +1,5 @@
 package io.raftqueue.internal.engine.replica;
 
-import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.startStandalone;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -12,15 +11,10 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.SendOptions;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.internal.engine.replica.runtime.Replica;
 import io.raftqueue.internal.engine.replica.status.FullQueueMonitor;
-import io.raftqueue.internal.model.command.Command;
-import io.raftqueue.internal.model.command.MessageBody;
 import io.raftqueue.internal.model.command.ReplicatedQueueStats;
-import io.raftqueue.internal.model.command.Result;
 import io.raftqueue.internal.model.command.SampleStats;
 import io.raftqueue.internal.model.command.Setting;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,39 +22,12 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 class FullQueueMonitorTest {
     private static final long SECOND = Duration.ofSeconds(1).toNanos();
 
     @AutoClose
     private final LoggedLines lines = new LoggedLines(FullQueueMonitor.class);
-
-    private static Result submit(Replica replica, Command command) {
-        return replica.submit(command, System.nanoTime() + 20 * SECOND).join();
-    }
-
-    @Test
-    void runningNodeLogsFullQueueOnce(@TempDir Path directory) {
-        var send = new Command.Send("orders", new MessageBody(new byte[9], "text/plain", Map.of(), 1, null));
-        try (Replica replica = startStandalone("node01", directory)) {
-            submit(replica, new Command.Configure("orders", Map.of(Setting.MAX_MESSAGES, 2L)));
-            await().until(() -> replica.status().ready());
-            List<String> logged = new ArrayList<>();
-            await().until(() -> {
-                submit(replica, send);
-                logged.addAll(lines.drain());
-                return !logged.isEmpty();
-            });
-            for (int i = 0; i < 100; i++) {
-                submit(replica, send);
-            }
-            logged.addAll(lines.drain());
-            assertThat(logged)
-                    .containsExactly("WARN queue orders is full, and refuses sends: it holds 2 messages (2 ready,"
-                            + " 0 leased, 0 delayed; maxMessages 2); receive or purge some, or raise the limit");
-        }
-    }
 
     @Test
     void aRefusedTenantIsNamedAndItsQueueIsNotCalledFull() {
@@ -108,7 +75,9 @@ class FullQueueMonitorTest {
             monitor.check(ready, List.of(stats(2, rejected)), second * SECOND);
             monitor.check(ready, List.of(stats(1, rejected)), second * SECOND);
         }
-        assertThat(lines.drain()).hasSize(1);
+        assertThat(lines.drain())
+                .containsExactly("WARN queue orders is full, and refuses sends: it holds 2 messages (2 ready,"
+                        + " 0 leased, 0 delayed; maxMessages 2); receive or purge some, or raise the limit");
         for (int second = 60; second < 120; second++) {
             monitor.check(ready, List.of(), second * SECOND); // the queue no longer changes
         }

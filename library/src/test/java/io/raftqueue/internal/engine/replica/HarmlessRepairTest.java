@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftqueue.internal.engine.log.LogDamage;
+import io.raftqueue.internal.engine.log.LogOptions;
 import io.raftqueue.internal.engine.log.MissingBodiesException;
 import io.raftqueue.internal.engine.log.disk.ReadFaults;
 import io.raftqueue.internal.engine.log.disk.ReadFaults.Operation;
@@ -18,6 +19,7 @@ import io.raftqueue.internal.model.command.Subscriptions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -26,9 +28,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a member does about a fault of its disk costs no intact message, and not the space that it needs. */
+/**
+ * What a member does about a fault of its disk costs no intact message, and not the space that it needs. A repair also
+ * ends when faults overlap, come and go, or are hidden by a cache.
+ */
 @Tag("deterministic")
-@Tag("gate")
 class HarmlessRepairTest {
     private static final int SUBSCRIBERS = 40;
     private static final int EVENTS = 12;
@@ -74,6 +78,7 @@ class HarmlessRepairTest {
 
     @ParameterizedTest
     @CsvSource({"1,log-,.seg", "3,log-,.seg", "3,log-,.idx", "3,carried-,.seg", "1,snapshot-,.snap", "1,,"})
+    @Tag("gate")
     void aCleanVerificationClearsTheRecordWithoutACopy(int voters, String prefix, String suffix) {
         startFilled(voters);
         List<String> compacted = files("carried-");
@@ -91,6 +96,7 @@ class HarmlessRepairTest {
 
     @ParameterizedTest
     @CsvSource({"log-,.seg", "log-,.idx", "carried-,.seg", "snapshot-,.snap"})
+    @Tag("gate")
     void aFileWithALastingIoErrorIsReplaced(String prefix, String suffix) {
         startFilled(3);
         String failing = file(member, prefix, suffix);
@@ -101,6 +107,7 @@ class HarmlessRepairTest {
     }
 
     @Test
+    @Tag("gate")
     void aSingleNodeKeepsItsUnreadableSnapshotForAsLongAsItTakes() {
         startFilled(1);
         member.disk.readFaults().fail(Operation.READ, file(member, "snapshot-", ".snap"));
@@ -112,6 +119,7 @@ class HarmlessRepairTest {
     }
 
     @Test
+    @Tag("gate")
     void aSnapshotWithDamagedLocationsAndTheirSegmentStayUntilNothingIsMissing() {
         startFilled(1);
         String snapshot = file(member, "snapshot-", ".snap");
@@ -133,6 +141,7 @@ class HarmlessRepairTest {
     }
 
     @Test
+    @Tag("gate")
     void anAbsentCompactedFileReturnsAfterNewOnesWereWritten() {
         startFilled(3);
         for (SimulatedMember each : cluster.nodes.members) {
@@ -150,6 +159,7 @@ class HarmlessRepairTest {
 
     @ParameterizedTest
     @CsvSource({"1,1", "1,4", "3,1", "3,4"})
+    @Tag("gate")
     void aMemberThatNobodyCanRepairStopsBeforeItTakesAMissingMessage(int voters, int max) {
         start(voters);
         cluster.nodes.members.stream().filter(other -> other != member).forEach(older -> {
@@ -203,6 +213,7 @@ class HarmlessRepairTest {
     }
 
     @Test
+    @Tag("gate")
     void aTopicWhoseCopiesDoNotFitDrainsFromItsDamagedFiles() {
         startWithTopic();
         for (SimulatedMember each : cluster.nodes.members) {
@@ -227,6 +238,7 @@ class HarmlessRepairTest {
     }
 
     @Test
+    @Tag("gate")
     void damageThatSpreadsInAFileIsRepairedAtOnce() {
         startWithTopic();
         scenario.awaitResult(scenario.send(member, 5 << 20, 30));
@@ -248,6 +260,7 @@ class HarmlessRepairTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 100 << 10})
+    @Tag("gate")
     void aRepairWaitsForSpaceInsteadOfUsingTheReserve(int freeBytes) {
         startWithTopic();
         member.disk.capacity(member.disk.used() + freeBytes);
@@ -259,6 +272,88 @@ class HarmlessRepairTest {
         }
 
         member.disk.capacity(1 << 30);
+        assertWhole();
+    }
+
+    @Test
+    void aKeptSnapshotDoesNotKeepItsDamagedSegmentForever() {
+        startFilled(1);
+        String snapshot = file(member, "snapshot-", ".snap");
+        List<String> segments = member.disk.list("log-", ".seg");
+        String itsSegment = segments.get(segments.size() - 2); // the last is empty
+        member.disk.flip(snapshot, member.disk.bytes(snapshot).length - 50, 0xFF);
+        scenario.within(60, () -> damage().bodies() > 0);
+        cluster.sendBallast(3);
+        cluster.snapshot();
+        member.disk.flip(itsSegment, 5_000, 0xFF);
+        restart(member);
+        scenario.within(60, () -> damage().files() > 0);
+
+        for (int queue = 0; queue < BacklogCluster.QUEUES; queue++) {
+            scenario.apply(member, new Command.Purge("q" + queue), 5);
+        }
+        cluster.awaitHealthy();
+        assertThat(member.disk.list()).doesNotContain(snapshot, itsSegment);
+    }
+
+    @Test
+    void anUnreadableSnapshotIsReplacedAlthoughItsLocationsAreCached() {
+        start(3);
+        cluster.sendToAllQueues(10);
+        cluster.sendToAllQueues(10);
+        cluster.snapshot();
+        // The cache can hold the table, but is too small to pin it.
+        cluster.nodes.logOptions = new LogOptions(16 << 10, 4 << 10, 1_400, 0, 0, 0, true);
+        restart(member);
+        var taken = (Result.Taken) scenario.apply(member, new Command.Take("q0", 1), 5);
+        assertThat(member.core.log.body(taken.bodyQueue(), 1)).isNotNull();
+        String snapshot = file(member, "snapshot-", ".snap");
+        member.disk.readFaults().fail(Operation.READ, snapshot);
+        scenario.within(60, () -> damage().bodies() > 0);
+        assertThat(member.core.log.body(taken.bodyQueue(), 2))
+                .as("a body whose location is cached")
+                .isNotNull();
+
+        cluster.awaitHealthy();
+        assertThat(cluster.nodes.stops).isEmpty();
+        assertThat(member.disk.list()).doesNotContain(snapshot);
+        assertThat(member.core.log.body(taken.bodyQueue(), 2)).isNotNull();
+    }
+
+    @Test
+    void aSingleNodeDoesNotStopForAMessageThatIsReadableAgain() {
+        startFilled(1);
+        member.disk.readFaults().fail(Operation.READ, file(member, "carried-", ".seg"));
+        scenario.within(60, () -> !damage().unreadable().isEmpty());
+        member.disk.readFaults().end();
+
+        var take = scenario.submit(member, new Command.Take("q0", 1), 5);
+        scenario.advance(1);
+        assertThat(cluster.nodes.stops).isEmpty();
+        assertThat(((Result.Taken) scenario.awaitResult(take)).count()).isOne();
+    }
+
+    @Test
+    @Tag("gate")
+    void aFileWhoseReadsFailAtRandomIsReplacedPromptly() {
+        start(3);
+        cluster.nodes.logOptions = cluster.nodes.logOptions.withSegmentBytes(8 << 20);
+        restart(member);
+        for (int round = 0; round < 4; round++) {
+            cluster.sendToAllQueues(100_000);
+        }
+        cluster.snapshot();
+        restart(member);
+        String flaky = member.disk.list("log-", ".seg").stream()
+                .filter(name -> member.disk.bytes(name).length == 8 << 20)
+                .findFirst()
+                .orElseThrow();
+        var random = new SplittableRandom(1);
+        ReadFaults faults = member.disk.readFaults();
+        faults.observe((operation, name) -> faults.fail(random.nextInt(100) < 50 ? Operation.READ : null, flaky));
+        scenario.within(60, () -> damage().exists());
+
+        scenario.within(20, () -> damage().queues().isEmpty());
         assertWhole();
     }
 }

@@ -1,11 +1,11 @@
 package io.raftqueue.internal.engine.replica;
 
+import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.onFailure;
 import static io.raftqueue.internal.node.ClusterFixture.awaitVoters;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.MembershipException;
-import io.raftqueue.NodeListener;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.internal.engine.replica.offline.DataFiles;
@@ -120,14 +120,8 @@ class LostDirectoryScenariosTest {
             int leader = cluster.awaitLeader();
 
             CompletableFuture<Throwable> failure = new CompletableFuture<>();
-            RaftNode mistaken = cluster.startAt(
-                    1,
-                    builder -> builder.bootstrap().listener(new NodeListener() {
-                        @Override
-                        public void failed(Throwable cause) {
-                            failure.complete(cause);
-                        }
-                    }));
+            RaftNode mistaken =
+                    cluster.startAt(1, builder -> builder.bootstrap().listener(onFailure(failure::complete)));
             Throwable cause = failure.get(60, TimeUnit.SECONDS);
             assertThat(cause)
                     .isInstanceOf(MembershipException.class)

@@ -1,13 +1,11 @@
 package io.raftqueue.internal.engine.replica;
 
 import static io.raftqueue.internal.engine.queue.TestCommands.nackOf;
+import static io.raftqueue.internal.engine.queue.TestCommands.timedSend;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftqueue.internal.engine.replica.runtime.ReplicasFixture;
 import io.raftqueue.internal.model.command.DeliveryCommand;
 import io.raftqueue.internal.model.command.Result;
-import io.raftqueue.internal.model.command.SendingCommand;
-import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -19,8 +17,7 @@ class MachineSleepTest {
     private NodeScenario scenario = new NodeScenario(1);
 
     private void send(String queue, long delay, long timeToLive) {
-        var message = new SendingCommand.OutgoingMessage(ReplicasFixture.body("a"), delay, timeToLive);
-        scenario.apply(new SendingCommand.SendEach(queue, List.of(message)));
+        scenario.apply(timedSend(queue, delay, timeToLive));
     }
 
     private void stepClock(long millis, int secondsAfter) {

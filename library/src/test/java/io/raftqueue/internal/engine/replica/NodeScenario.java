@@ -98,7 +98,7 @@ final class NodeScenario {
 
     /** Has the leader write a snapshot, and waits until its log no longer has this entry. */
     void compact(SimulatedMember leader, long index) {
-        leader.core.snapshots.take();
+        var unused = leader.core.snapshots.take();
         within(60, () -> leader.core.log.termAt(index) == -1);
     }
 

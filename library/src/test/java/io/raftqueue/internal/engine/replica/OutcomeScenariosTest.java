@@ -92,7 +92,6 @@ class OutcomeScenariosTest {
         CompletableFuture<List<StoredOutcome>> takenLater = await(lagging, 2);
 
         scenario.network = (to, message) -> to != lagging;
-
         MessageBody result = JOB.withHeaders(Map.of("kind", "result"));
         apply(new AckWithResults(ackOf("q", leased), List.of(0), List.of(result)));
         for (int i = 0; i < 30; i++) {

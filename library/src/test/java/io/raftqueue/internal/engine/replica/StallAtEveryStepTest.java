@@ -1,14 +1,12 @@
 package io.raftqueue.internal.engine.replica;
 
+import static io.raftqueue.internal.engine.queue.TestCommands.timedSend;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftqueue.internal.engine.replica.runtime.ReplicasFixture;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.DeliveryCommand;
 import io.raftqueue.internal.model.command.Result;
-import io.raftqueue.internal.model.command.SendingCommand;
 import java.util.EnumSet;
-import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
@@ -59,10 +57,10 @@ class StallAtEveryStepTest {
 
         Run(int voters, boolean onLeader, int point) {
             scenario = new NodeScenario(voters);
-            call(send("due", 40_000, -1));
-            call(send("notDue", 100_000, -1));
-            call(send("expired", -1, 40_000));
-            call(send("leased", -1, -1));
+            call(timedSend("due", 40_000, -1));
+            call(timedSend("notDue", 100_000, -1));
+            call(timedSend("expired", -1, 40_000));
+            call(timedSend("leased", -1, -1));
             assertThat(lease()).isEqualTo(1);
             scenario.advance(2);
 
@@ -74,7 +72,7 @@ class StallAtEveryStepTest {
                     stall(member, step);
                 }
             };
-            CompletableFuture<Result> inFlight = scenario.submit(member, send("inFlight", -1, -1), 600);
+            CompletableFuture<Result> inFlight = scenario.submit(member, timedSend("inFlight", -1, -1), 600);
             member.raftTasks.add(() -> {});
             scenario.awaitResult(inFlight);
             member.atStep = step -> {};
@@ -84,7 +82,7 @@ class StallAtEveryStepTest {
             stalledAt = step;
             scenario.nodes.now += STALL_SECONDS * 1_000 * SimulatedNodes.MILLI;
             sentAfterStall = new CompletableFuture<>();
-            member.submitInNextBatch(send("fresh", -1, 30_000), sentAfterStall, 30_000 * SimulatedNodes.MILLI);
+            member.submitInNextBatch(timedSend("fresh", -1, 30_000), sentAfterStall, 30_000 * SimulatedNodes.MILLI);
         }
 
         void check(String where) {
@@ -98,11 +96,6 @@ class StallAtEveryStepTest {
                     .as("%s: a time to live of 30 s that began after it", where)
                     .isEqualTo(1);
             assertThat(lease()).as("%s: a lease of 30 s", where).isZero();
-        }
-
-        private static Command send(String queue, long delayMillis, long timeToLiveMillis) {
-            var sending = new SendingCommand.OutgoingMessage(ReplicasFixture.body("a"), delayMillis, timeToLiveMillis);
-            return new SendingCommand.SendEach(queue, List.of(sending));
         }
 
         private int take(String queue) {

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.replica;
 
+import static io.raftqueue.internal.engine.queue.TestCommands.timedSend;
 import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.submit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -8,10 +9,8 @@ import io.raftqueue.internal.engine.replica.runtime.Replica;
 import io.raftqueue.internal.engine.replica.runtime.ReplicasFixture;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.Result;
-import io.raftqueue.internal.model.command.SendingCommand;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -25,16 +24,11 @@ class StalledFollowerTest {
     private static final Duration STALL = Duration.ofSeconds(7);
     private static final Duration TTL = Duration.ofSeconds(5);
 
-    private static Command send(long delayMillis, long ttlMillis, String queue) {
-        var sending = new SendingCommand.OutgoingMessage(ReplicasFixture.body("a"), delayMillis, ttlMillis);
-        return new SendingCommand.SendEach(queue, List.of(sending));
-    }
-
     /** Machines are not paused at the same instant, so the followers find a stale heartbeat when they resume. */
     @Test
     void delayElapsesDuringStaggeredPause() {
         NodeScenario scenario = new NodeScenario(3);
-        scenario.apply(send(30_000, -1, NodeScenario.QUEUE));
+        scenario.apply(timedSend(NodeScenario.QUEUE, 30_000, -1));
         scenario.advance(1);
         scenario.followers().forEach(m -> m.paused = true);
         scenario.step(25);
@@ -64,9 +58,9 @@ class StalledFollowerTest {
             int leader = cluster.awaitLeader();
             cluster.kill(cluster.follower());
             Replica follower = cluster.replica(cluster.follower());
-            submit(cluster.replica(leader), send(HOUR_MILLIS, -1, "other")).join();
+            submit(cluster.replica(leader), timedSend("other", HOUR_MILLIS, -1)).join();
             await().until(() -> CoreProbe.clockNote(ReplicasFixture.facade(follower)) != null);
-            submit(cluster.replica(leader), send(-1, TTL.toMillis(), ReplicasFixture.QUEUE))
+            submit(cluster.replica(leader), timedSend(ReplicasFixture.QUEUE, -1, TTL.toMillis()))
                     .join();
             var disk = new CompletableFuture<Void>();
             CoreProbe.environment(ReplicasFixture.facade(follower)).raftThread().accept(disk::join);

@@ -1,14 +1,12 @@
 package io.raftqueue.internal.engine.replica;
 
+import static io.raftqueue.internal.engine.queue.TestCommands.timedSend;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.engine.consensus.InternalEntryCodec;
 import io.raftqueue.internal.engine.consensus.RaftMessage;
 import io.raftqueue.internal.engine.net.PeerMessage;
-import io.raftqueue.internal.engine.replica.runtime.ReplicasFixture;
 import io.raftqueue.internal.model.command.Result;
-import io.raftqueue.internal.model.command.SendingCommand;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -37,9 +35,7 @@ class StalledSingleVoterTest {
         assertThat(leader.core.consensus.configuration().voters()).hasSize(1);
         leader.paused = true;
         scenario.advance(60);
-        var sending = new SendingCommand.OutgoingMessage(ReplicasFixture.body("a"), -1, 30_000);
-        CompletableFuture<Result> sent =
-                scenario.submit(learner, new SendingCommand.SendEach(NodeScenario.QUEUE, List.of(sending)), 30);
+        CompletableFuture<Result> sent = scenario.submit(learner, timedSend(NodeScenario.QUEUE, -1, 30_000), 30);
         scenario.step();
         leader.paused = false;
         while (scenario.nodes.network.pending(
@@ -61,8 +57,7 @@ class StalledSingleVoterTest {
     void delayElapsesDuringStallOnFullDisk() {
         NodeScenario scenario = new NodeScenario(1);
         SimulatedMember node = scenario.leader();
-        var sending = new SendingCommand.OutgoingMessage(ReplicasFixture.body("a"), 600_000, -1);
-        scenario.apply(node, new SendingCommand.SendEach("delayed", List.of(sending)), 30);
+        scenario.apply(node, timedSend("delayed", 600_000, -1), 30);
         node.disk.capacity(0);
         for (int sent = 0; node.core.log.hasSpaceFor(InternalEntryCodec.noOp().length); sent++) {
             assertThat(sent).as("sends until the disk is full").isLessThan(20_000);

@@ -1,11 +1,11 @@
 package io.raftqueue.internal.engine.jgroups.stack;
 
+import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.onFailure;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftqueue.Engine;
 import io.raftqueue.NodeDirectory;
-import io.raftqueue.NodeListener;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftNodeBuilder;
 import io.raftqueue.Tls;
@@ -94,15 +94,7 @@ class TransportChoiceTest {
     /** Starts a node on the wrong transport, and waits until it stops with the remedy. */
     private void assertStops(int node, Transport right, UnaryOperator<RaftNodeBuilder> mode) {
         var failure = new CompletableFuture<Throwable>();
-        cluster.on(other(right))
-                .startAt(
-                        node,
-                        builder -> mode.apply(builder).listener(new NodeListener() {
-                            @Override
-                            public void failed(Throwable cause) {
-                                failure.complete(cause);
-                            }
-                        }));
+        cluster.on(other(right)).startAt(node, builder -> mode.apply(builder).listener(onFailure(failure::complete)));
         assertThat(failure.orTimeout(1, TimeUnit.MINUTES).join())
                 .hasMessageContaining("start it with transport(Transport." + right.name());
         cluster.on(right).stop(node);

@@ -4,6 +4,7 @@ import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.QUEUE
 import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.blockRaftThread;
 import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.body;
 import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.deadlineIn;
+import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.onFailure;
 import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.onRaftThread;
 import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.startStandalone;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -11,7 +12,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.NodeFailedException;
-import io.raftqueue.NodeListener;
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.OverloadedException;
@@ -64,12 +64,7 @@ class ClosingWhileFailingTest {
                         "node02=localhost:" + FreePorts.one(),
                         "node03=localhost:" + FreePorts.one())),
                 address,
-                List.of(new NodeListener() {
-                    @Override
-                    public void failed(Throwable cause) {
-                        failures.incrementAndGet();
-                    }
-                }));
+                List.of(onFailure(cause -> failures.incrementAndGet())));
     }
 
     private static boolean isStopping() {

@@ -3,6 +3,7 @@ package io.raftqueue.internal.engine.replica.runtime;
 import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.QUEUE;
 import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.body;
 import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.deadlineIn;
+import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.onFailure;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -10,7 +11,6 @@ import static org.awaitility.Awaitility.await;
 import io.raftqueue.ClosedException;
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.NodeFailedException;
-import io.raftqueue.NodeListener;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.Role;
@@ -204,13 +204,8 @@ class FailoverScenariosTest {
     @Test
     void diskFailureFailsLocalCallsAndClusterContinues() throws Exception {
         CompletableFuture<Throwable> notified = new CompletableFuture<>();
-        NodeListener listener = new NodeListener() {
-            @Override
-            public void failed(Throwable cause) {
-                notified.complete(cause);
-            }
-        };
-        try (var cluster = new ReplicasFixture(directory, 3, builder -> builder.listener(listener))) {
+        try (var cluster =
+                new ReplicasFixture(directory, 3, builder -> builder.listener(onFailure(notified::complete)))) {
             int leader = cluster.awaitLeader();
             int other = cluster.follower();
             cluster.send(other, "before").join();

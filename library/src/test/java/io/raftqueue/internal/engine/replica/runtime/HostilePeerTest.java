@@ -3,13 +3,13 @@ package io.raftqueue.internal.engine.replica.runtime;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.Transport;
-import io.raftqueue.internal.base.wire.ByteParts;
 import io.raftqueue.internal.engine.consensus.Configuration;
 import io.raftqueue.internal.engine.consensus.Entry;
 import io.raftqueue.internal.engine.consensus.InternalEntryCodec;
 import io.raftqueue.internal.engine.consensus.Member;
 import io.raftqueue.internal.engine.consensus.RaftMessage;
 import io.raftqueue.internal.engine.net.Frames;
+import io.raftqueue.internal.engine.net.FramesTest;
 import io.raftqueue.internal.engine.net.PeerCodec;
 import io.raftqueue.internal.engine.net.PeerMessage;
 import io.raftqueue.internal.engine.net.PeerMessage.AdminResponse;
@@ -29,7 +29,6 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.Socket;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -114,12 +113,6 @@ class HostilePeerTest {
         };
     }
 
-    private static void write(OutputStream out, byte[] payload) throws IOException {
-        ByteBuffer frame = ByteBuffer.allocate(Frames.HEADER + payload.length);
-        Frames.writeHeader(frame, ByteParts.of(payload));
-        out.write(frame.put(payload).array());
-    }
-
     @Test
     void hostileMessagesStopNoNodeAndDeposeNoLeader() throws IOException {
         try (var replicas = new ReplicasFixture(directory, 3)) {
@@ -142,10 +135,8 @@ class HostilePeerTest {
                     for (int i = 0; i < 100; i++, sent++) {
                         UUID from = randomIncarnation();
                         UUID target = members.get(to - 1);
-                        write(
-                                out,
-                                PeerCodec.encode(
-                                        new Envelope(cluster, from, "ghost", NOBODY, target, message(from, target))));
+                        out.write(FramesTest.frame(PeerCodec.encode(
+                                new Envelope(cluster, from, "ghost", NOBODY, target, message(from, target)))));
                     }
                 } catch (IOException rejected) {
                     // The node closed the connection after an invalid message.

@@ -1,6 +1,7 @@
 package io.raftqueue.internal.engine.replica.runtime;
 
 import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.deadlineIn;
+import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.onFailure;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -39,12 +40,7 @@ class OutOfMemoryAtStartupTest {
 
         public static void main(String[] arguments) {
             var failure = new CompletableFuture<Throwable>();
-            NodeListener listener = new NodeListener() {
-                @Override
-                public void failed(Throwable cause) {
-                    failure.complete(cause);
-                }
-            };
+            NodeListener listener = onFailure(failure::complete);
             Path data = Path.of(System.getProperty("data"));
             try (RunningReplica replica = ReplicasFixture.start("", data, new Begin.Restart(), "", List.of(listener))) {
                 if (Boolean.getBoolean("catchUp")) {

@@ -1,11 +1,11 @@
 package io.raftqueue.internal.engine.replica.runtime;
 
+import static io.raftqueue.internal.engine.net.FramesTest.frame;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.Transport;
-import io.raftqueue.internal.base.wire.ByteParts;
 import io.raftqueue.internal.engine.consensus.RaftMessage;
 import io.raftqueue.internal.engine.net.Frames;
 import io.raftqueue.internal.engine.net.PeerCodec;
@@ -43,12 +43,6 @@ class PeerPortTest {
 
     private static Socket dial(ReplicasFixture cluster, int i) throws IOException {
         return new Socket(InetAddress.getLoopbackAddress(), cluster.port(i));
-    }
-
-    private static byte[] frame(byte[] payload) {
-        ByteBuffer bytes = ByteBuffer.allocate(Frames.HEADER + payload.length);
-        Frames.writeHeader(bytes, ByteParts.of(payload));
-        return bytes.put(payload).array();
     }
 
     private static boolean closedByPeer(Socket socket) {

@@ -55,6 +55,15 @@ public final class ReplicasFixture extends ClusterFixture {
         return replica.submit(command, deadlineIn(TIMEOUT));
     }
 
+    public static NodeListener onFailure(Consumer<Throwable> action) {
+        return new NodeListener() {
+            @Override
+            public void failed(Throwable cause) {
+                action.accept(cause);
+            }
+        };
+    }
+
     public static void onRaftThread(RunningReplica replica, Runnable task) {
         CoreProbe.environment(replica.core).raftThread().accept(task);
     }

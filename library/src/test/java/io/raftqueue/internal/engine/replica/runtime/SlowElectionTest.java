@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.replica.runtime;
 
+import static io.raftqueue.internal.engine.queue.TestCommands.timedSend;
 import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.submit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -9,7 +10,6 @@ import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.internal.engine.replica.CoreProbe;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.Result;
-import io.raftqueue.internal.model.command.SendingCommand;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -49,9 +49,8 @@ class SlowElectionTest {
     void restartDoesNotShortenDelay() {
         long sentAt;
         try (var replica = start()) {
-            var sending = new SendingCommand.OutgoingMessage(ReplicasFixture.body("a"), DELAY.toMillis(), -1);
             sentAt = System.nanoTime();
-            submit(replica, new SendingCommand.SendEach(ReplicasFixture.QUEUE, List.of(sending)))
+            submit(replica, timedSend(ReplicasFixture.QUEUE, DELAY.toMillis(), -1))
                     .join();
             await().until(() -> CoreProbe.clockNote(replica.core) != null);
         }

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.replica.runtime;
 
+import static io.raftqueue.internal.engine.queue.TestCommands.timedSend;
 import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.QUEUE;
 import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.body;
 import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.onRaftThread;
@@ -13,7 +14,6 @@ import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.CommandBatch;
 import io.raftqueue.internal.model.command.CommandCodec;
 import io.raftqueue.internal.model.command.Result;
-import io.raftqueue.internal.model.command.SendingCommand;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -51,8 +51,7 @@ class StalledLeaderTest {
         try (var replica = startStandalone("node01", directory)) {
             submit(replica, new Command.Send("other", body("first"))).join();
             await().until(() -> CoreProbe.clockNote(replica.core) != null);
-            var sending = new SendingCommand.OutgoingMessage(body("a"), -1, TTL.toMillis());
-            var send = new SendingCommand.SendEach(QUEUE, List.of(sending));
+            var send = timedSend(QUEUE, -1, TTL.toMillis());
             var disk = new CompletableFuture<Void>();
             var sent = new CompletableFuture<CompletableFuture<?>>();
             // Submit from the Raft thread, so that the stall and the send are tasks of one batch.
