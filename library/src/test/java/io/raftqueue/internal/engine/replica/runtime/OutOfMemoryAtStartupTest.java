@@ -1,5 +1,7 @@
 package io.raftqueue.internal.engine.replica.runtime;
 
+import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.deadlineIn;
+import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.onFailure;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -38,12 +40,7 @@ class OutOfMemoryAtStartupTest {
 
         public static void main(String[] arguments) {
             var failure = new CompletableFuture<Throwable>();
-            NodeListener listener = new NodeListener() {
-                @Override
-                public void failed(Throwable cause) {
-                    failure.complete(cause);
-                }
-            };
+            NodeListener listener = onFailure(failure::complete);
             Path data = Path.of(System.getProperty("data"));
             try (RunningReplica replica = ReplicasFixture.start("", data, new Begin.Restart(), "", List.of(listener))) {
                 if (Boolean.getBoolean("catchUp")) {
@@ -69,7 +66,7 @@ class OutOfMemoryAtStartupTest {
             int follower = cluster.follower();
             IntStream.range(0, queues)
                     .mapToObj(i -> new Command.Send("queue" + i, ReplicasFixture.body("a")))
-                    .map(send -> cluster.replica(follower).submit(send, ReplicasFixture.deadlineIn(TIMEOUT)))
+                    .map(send -> cluster.replica(follower).submit(send, deadlineIn(TIMEOUT)))
                     .toList()
                     .forEach(CompletableFuture::join);
             cluster.node(follower).snapshot().join();

@@ -1,5 +1,7 @@
 package io.raftqueue.internal.engine.replica.runtime;
 
+import static io.raftqueue.internal.engine.queue.TestCommands.timedSend;
+import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.submit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -8,7 +10,6 @@ import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.internal.engine.replica.CoreProbe;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.Result;
-import io.raftqueue.internal.model.command.SendingCommand;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -48,21 +49,16 @@ class SlowElectionTest {
     void restartDoesNotShortenDelay() {
         long sentAt;
         try (var replica = start()) {
-            var sending = new SendingCommand.OutgoingMessage(ReplicasFixture.body("a"), DELAY.toMillis(), -1);
             sentAt = System.nanoTime();
-            submit(replica, new SendingCommand.SendEach(ReplicasFixture.QUEUE, List.of(sending)));
+            submit(replica, timedSend(ReplicasFixture.QUEUE, DELAY.toMillis(), -1))
+                    .join();
             await().until(() -> CoreProbe.clockNote(replica.core) != null);
         }
         try (var replica = start(SLOW)) {
             var take = new Command.Take(ReplicasFixture.QUEUE, 1);
-            await().until(() -> ((Result.Taken) submit(replica, take)).count() == 1);
+            await().until(() -> ((Result.Taken) submit(replica, take).join()).count() == 1);
 
             assertThat(Duration.ofNanos(System.nanoTime() - sentAt)).isGreaterThan(DELAY.minusMillis(100));
         }
-    }
-
-    private static Result submit(Replica replica, Command command) {
-        return replica.submit(command, ReplicasFixture.deadlineIn(Duration.ofMinutes(1)))
-                .join();
     }
 }
