@@ -57,7 +57,7 @@ final class ShippedCluster implements AutoCloseable {
 
     /** Returns the size of the leader's log, with the compacted files. */
     long diskBytes() {
-        return logBytes() + cluster.bytesOf(cluster.leader(), "carried-");
+        return cluster.bytesOf(cluster.leader(), "log-", "carried-");
     }
 
     /** Returns the leader's heap after a full collection. */
