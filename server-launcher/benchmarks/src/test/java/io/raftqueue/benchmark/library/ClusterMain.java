@@ -68,11 +68,6 @@ final class ClusterMain {
                         .line();
             case "first" -> firstSendAndTake(Integer.parseInt(command[1]));
             case "capacity" -> Long.toString(TrackedKind.valueOf(command[1]).fill(queue("default")));
-            case "size" -> Long.toString(queue("default").size());
-            case "snapshot" -> {
-                nodes.forEach(node -> node.snapshot().join());
-                yield "done";
-            }
             case "heap" -> heap();
             default -> throw new IllegalArgumentException(command[0]);
         };

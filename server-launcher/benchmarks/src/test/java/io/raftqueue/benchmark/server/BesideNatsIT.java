@@ -19,11 +19,11 @@ final class BesideNatsIT {
     private static final Handlers EIGHT = new Handlers(8, 0, false);
 
     private static final List<Case> CASES = List.of(
-            new Case("sends/s, 1 in flight", system -> system.sendsPerSecond(0, 1)),
-            new Case("sends/s, 256 in flight", system -> system.sendsPerSecond(0, 256)),
+            new Case("sends/s, 1 in flight", system -> system.sendsPerSecond(1)),
+            new Case("sends/s, 256 in flight", system -> system.sendsPerSecond(256)),
             new Case("sends/s, 30 clients with 1 in flight", system -> system.fleetSendsPerSecond(30)),
             new Case("handled/s, 8 handlers", system -> system.handledPerSecond(0, EIGHT, Duration.ZERO, 40_000)),
-            new Case("p50 us, send to handler", system -> system.sendToHandlerMicros(0, EIGHT)));
+            new Case("p50 us, send to handler", system -> system.sendToHandlerMicros(EIGHT)));
 
     @TempDir
     Path directory;

@@ -33,22 +33,15 @@ final class BesideRabbitIT {
     private static final Handlers EIGHT = new Handlers(8, PREFETCH, false);
     private static final Handlers MANY = new Handlers(64, PREFETCH, false);
     private static final Handlers ONE = new Handlers(1, PREFETCH, false);
-    private static final Handlers PIPELINED = new Handlers(1, PREFETCH, false, new Order(true, 0, 1));
+    private static final Handlers PIPELINED = new Handlers(1, PREFETCH, false, new Order(true, 0));
     private static final Handlers BLOCKING = new Handlers(1, PREFETCH, true);
 
     private static final List<Case> CASES = List.of(
-            new Case("sends/s, 1 in flight", system -> system.sendsPerSecond(0, 1)),
-            new Case("sends/s, 256 in flight", system -> system.sendsPerSecond(0, 256)),
-            new Case("sends/s, 4 in flight, 2 ms away", system -> system.sendsPerSecond(2, 4)),
+            new Case("sends/s, 1 in flight", system -> system.sendsPerSecond(1)),
+            new Case("sends/s, 256 in flight", system -> system.sendsPerSecond(256)),
             new Case("sends/s, 30 clients with 1 in flight", system -> system.fleetSendsPerSecond(30)),
-            inOrder("1 handler, pipelined", 1, new Order(true, 0, 1), Duration.ZERO, 60_000),
-            inOrder("1 handler of 1 ms, pipelined", 1, new Order(true, 0, 1), Duration.ofMillis(1), 3_000),
-            inOrder("4 groups, pipelined", 8, new Order(true, 4, 1), Duration.ZERO, 40_000),
-            inOrder("1 group in batches, pipelined", 1, new Order(true, 1, 100), Duration.ZERO, 40_000),
-            inOrder("4 groups by default", 8, new Order(false, 4, 1), Duration.ZERO, 20_000),
-            new Case(
-                    "handled/s, 64 at a time",
-                    system -> system.handledPerSecond(0, new Handlers(64, 64, false), Duration.ZERO, 40_000)),
+            inOrder("4 groups, pipelined", new Order(true, 4), 40_000),
+            inOrder("4 groups by default", new Order(false, 4), 20_000),
             new Case("handled/s, 1 handler", system -> system.handledPerSecond(0, ONE, Duration.ZERO, 15_000)),
             new Case(
                     "handled/s, 1 handler, prefetch 1",
@@ -62,32 +55,15 @@ final class BesideRabbitIT {
             new Case(
                     "handled/s, 8 handlers, 20 ms away",
                     system -> system.handledPerSecond(20, EIGHT, Duration.ZERO, 30_000)),
-            new Case(
-                    "handled/s, 8 handlers of 5 ms, 2 ms away",
-                    system -> system.handledPerSecond(2, new Handlers(8, PREFETCH, true), Duration.ofMillis(5), 4_000)),
-            new Case("p50 us, send to handler", system -> system.sendToHandlerMicros(0, MANY)),
-            new Case("p50 us, send to handler, 20 ms away", system -> system.sendToHandlerMicros(20, MANY)),
-            new Case(
-                    "p50 us, send beside large ones, 2 ms away",
-                    system -> system.smallBesideLarge(2).smallMicros()),
-            new Case(
-                    "MB/s, 512 KiB sends, 20 ms away",
-                    system -> system.smallBesideLarge(20).bulkMegabytesPerSecond()),
+            new Case("p50 us, send to handler", system -> system.sendToHandlerMicros(MANY)),
             new Case("MB/s, 256 KiB sends", system -> system.megabytesPerSecond(256 << 10, 32)));
 
     private static final List<Case> SLOW_DISK_CASES = List.of(
-            new Case("slow disk: sends/s, 1 in flight", system -> system.sendsPerSecond(0, 1)),
-            new Case("slow disk: sends/s, 256 in flight", system -> system.sendsPerSecond(0, 256)),
-            new Case("slow disk: sends/s, 30 clients with 1 in flight", system -> system.fleetSendsPerSecond(30)),
-            new Case("slow disk: p50 us, send to handler", system -> system.sendToHandlerMicros(0, MANY)));
+            new Case("slow disk: sends/s, 1 in flight", system -> system.sendsPerSecond(1)),
+            new Case("slow disk: sends/s, 256 in flight", system -> system.sendsPerSecond(256)),
+            new Case("slow disk: p50 us, send to handler", system -> system.sendToHandlerMicros(MANY)));
 
     private static final List<Case> SERVICE_CASES = List.of(
-            new Case(
-                    "p99 us, 50 queues, 200/s, 20 ms away",
-                    system -> system.sendToHandler(20, 50, EIGHT, 200).p99Micros()),
-            new Case(
-                    "p99 us, 50 queues, 1,000/s",
-                    system -> system.sendToHandler(2, 50, ONE, 1_000).p99Micros()),
             new Case(
                     "p50 us, 50 queues, 200/s",
                     system -> system.sendToHandler(2, 50, ONE, 200).p50Micros()),
@@ -118,15 +94,15 @@ final class BesideRabbitIT {
             new Case(
                     "p50 us, send to handler, 2,000/s",
                     system -> system.sendToHandler(0, 1, EIGHT, 2_000).p50Micros()),
-            new Case("sends/s, 1 in flight", system -> system.sendsPerSecond(0, 1)),
+            new Case("sends/s, 1 in flight", system -> system.sendsPerSecond(1)),
             new Case("sends/s, 16 threads", system -> system.fleetSendsPerSecond(16)),
-            new Case("sends/s, 256 in flight", system -> system.sendsPerSecond(0, 256)),
+            new Case("sends/s, 256 in flight", system -> system.sendsPerSecond(256)),
             new Case("handled/s, 8 handlers", system -> system.handledPerSecond(0, EIGHT, Duration.ZERO, 40_000)));
 
-    private static Case inOrder(String label, int handlers, Order order, Duration work, int backlog) {
+    private static Case inOrder(String label, Order order, int backlog) {
         return new Case(
                 "handled/s in order, 2 ms away, " + label,
-                system -> system.handledPerSecond(2, new Handlers(handlers, PREFETCH, false, order), work, backlog));
+                system -> system.handledPerSecond(2, new Handlers(8, PREFETCH, false, order), Duration.ZERO, backlog));
     }
 
     @TempDir

@@ -7,7 +7,6 @@ import java.util.function.Consumer;
 /** A client of one of the compared systems. Messages are confirmed and acknowledged individually. */
 interface BrokerClient extends AutoCloseable {
     String QUEUE = "benchmark";
-    String BULK_QUEUE = "bulk";
 
     /** Connects clients to a loopback port. */
     interface Factory {
@@ -23,12 +22,12 @@ interface BrokerClient extends AutoCloseable {
      */
     record Handlers(int count, int prefetch, boolean blocks, Order order) {
         Handlers(int count, int prefetch, boolean blocks) {
-            this(count, prefetch, blocks, new Order(false, 0, 1));
+            this(count, prefetch, blocks, new Order(false, 0));
         }
     }
 
     /** @param groups the number of groups that the messages are spread over, or 0 */
-    record Order(boolean pipelined, int groups, int batchSize) {}
+    record Order(boolean pipelined, int groups) {}
 
     /** The future completes when the message is confirmed. Only one thread may send to each queue. */
     CompletableFuture<?> send(String queue, byte[] payload);

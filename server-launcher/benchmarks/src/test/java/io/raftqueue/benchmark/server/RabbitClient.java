@@ -10,7 +10,6 @@ import com.rabbitmq.client.MessageProperties;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentNavigableMap;
@@ -34,9 +33,7 @@ final class RabbitClient implements BrokerClient {
         factory.setPort(port);
         factory.setAutomaticRecoveryEnabled(false);
         connection = factory.newConnection();
-        for (String queue : List.of(QUEUE, BULK_QUEUE)) {
-            publishers.put(queue, new Publisher(connection.createChannel(), queue));
-        }
+        declare(QUEUE);
     }
 
     private static final class Publisher {
@@ -79,33 +76,11 @@ final class RabbitClient implements BrokerClient {
 
     @Override
     public CompletableFuture<?> send(String queue, byte[] payload) {
-        return publish(publishers.get(queue), "", queue, payload);
-    }
-
-    /** Declares a fanout exchange with a quorum queue for each name. */
-    void declareFanout(String exchange, List<String> queues) throws IOException {
-        Channel channel = publishers.get(QUEUE).channel;
-        channel.exchangeDeclare(exchange, "fanout", true);
-        for (String queue : queues) {
-            publishers.put(queue, new Publisher(connection.createChannel(), queue));
-            channel.queueBind(queue, exchange, "");
-        }
-    }
-
-    /** The future completes when all queues of the exchange have confirmed the message. */
-    CompletableFuture<?> publish(String exchange, byte[] payload) {
-        return publish(publishers.get(QUEUE), exchange, "", payload);
-    }
-
-    long size(String queue) throws IOException {
-        return publishers.get(queue).channel.messageCount(queue);
-    }
-
-    private static CompletableFuture<?> publish(Publisher publisher, String exchange, String key, byte[] payload) {
+        Publisher publisher = publishers.get(queue);
         var confirmed = new CompletableFuture<Void>();
         publisher.unconfirmed.put(publisher.channel.getNextPublishSeqNo(), confirmed);
         try {
-            publisher.channel.basicPublish(exchange, key, MessageProperties.MINIMAL_PERSISTENT_BASIC, payload);
+            publisher.channel.basicPublish("", queue, MessageProperties.MINIMAL_PERSISTENT_BASIC, payload);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

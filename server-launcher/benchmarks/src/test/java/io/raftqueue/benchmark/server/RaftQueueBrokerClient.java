@@ -5,9 +5,7 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.SendOptions;
-import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.PayloadCodec;
-import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -51,14 +49,7 @@ final class RaftQueueBrokerClient implements BrokerClient {
     @Override
     public AutoCloseable consume(String name, Handlers handlers, Consumer<byte[]> handler) {
         RaftQueue<byte[]> queue = handlers.order().pipelined() ? queue(name).pipelined() : queue(name);
-        int batchSize = handlers.order().batchSize();
-        return batchSize == 1
-                ? queue.subscribe(handlers.count(), delivery -> handler.accept(delivery.payload()))
-                : queue.subscribe(
-                        WorkerOptions.of(handlers.count()),
-                        batchSize,
-                        Duration.ZERO,
-                        batch -> batch.forEach(delivery -> handler.accept(delivery.payload())));
+        return queue.subscribe(handlers.count(), delivery -> handler.accept(delivery.payload()));
     }
 
     @Override

@@ -4,19 +4,17 @@ import io.raftqueue.internal.base.text.HostPort;
 import io.raftqueue.system.harness.Launch;
 import io.raftqueue.system.harness.ProcessCluster;
 import io.raftqueue.system.harness.Processes;
-import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
-import java.util.stream.Stream;
 
 /**
  * Nodes, three by default, started by the {@code queue} script. {@code -Dbenchmark.script=FILE} selects the script of another
  * checkout.
  */
 final class ShippedCluster implements AutoCloseable {
-    static final Launch SCRIPT = Launch.script(Path.of(System.getProperty("benchmark.script", "queue")));
+    private static final Launch SCRIPT = Launch.script(Path.of(System.getProperty("benchmark.script", "queue")));
 
     static final Map<String, String> SMALL_HEAP = Map.of("JAVA_TOOL_OPTIONS", "-Xmx256m");
 
@@ -48,13 +46,6 @@ final class ShippedCluster implements AutoCloseable {
         return cluster.node(cluster.leader()).http();
     }
 
-    /** Returns the size of the leader's log. */
-    long logBytes() {
-        File[] files =
-                cluster.directory(cluster.leader()).toFile().listFiles((directory, name) -> name.endsWith(".seg"));
-        return Stream.of(files).mapToLong(File::length).sum();
-    }
-
     /** Returns the size of the leader's log, with the compacted files. */
     long diskBytes() {
         return cluster.bytesOf(cluster.leader(), "log-", "carried-");
@@ -67,12 +58,6 @@ final class ShippedCluster implements AutoCloseable {
 
     String[] addresses() {
         return cluster.httpAddresses();
-    }
-
-    /** Kills all nodes, and starts them again. */
-    void restart() throws InterruptedException {
-        cluster.killAll();
-        cluster.startAll();
     }
 
     @Override

@@ -24,8 +24,6 @@ import org.junit.jupiter.api.io.TempDir;
 final class SqsRatesIT {
     private static final Duration TIME = Duration.ofSeconds(Integer.getInteger("benchmark.seconds", 4));
     private static final String BODY = "x".repeat(100);
-    private static final String PLAIN_SEND = "POST /queues/plain/messages HTTP/1.1\r\nHost: localhost\r\n"
-            + "Content-Type: text/plain\r\nContent-Length: 100\r\n\r\n" + BODY;
 
     @TempDir
     Path directory;
@@ -46,22 +44,6 @@ final class SqsRatesIT {
         String create = request("CreateQueue", "{\"QueueName\":\"" + queue + "\"}");
         while (HttpLoad.perSecond(server, 1, create, Duration.ofMillis(200)) == 0) {
             System.out.println("waiting for " + server);
-        }
-    }
-
-    @Test
-    void singleSendsVersusPlainHttp() throws Exception {
-        try (var cluster = new ShippedCluster(directory)) {
-            HostPort leader = cluster.leader();
-            create(leader, "single");
-            UnaryOperator<String> send =
-                    response -> onQueue("SendMessage", "single", "\"MessageBody\":\"" + BODY + "\"");
-            InterleavedComparison.Round round = turns -> turns.addSample(
-                    "SendMessage",
-                    HttpLoad.perSecond(leader, 64, () -> send, TIME),
-                    HttpLoad.perSecond(leader, 64, PLAIN_SEND, TIME));
-            InterleavedComparison.warmUp(round);
-            InterleavedComparison.compareWith("plain HTTP", round);
         }
     }
 

@@ -1,17 +1,12 @@
 package io.raftqueue.benchmark.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.raftqueue.Delivery;
-import io.raftqueue.OverloadedException;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.SendOptions;
-import io.raftqueue.TenantStatus;
 import io.raftqueue.Worker;
 import io.raftqueue.benchmark.InterleavedComparison;
 import io.raftqueue.codec.PayloadCodec;
@@ -30,8 +25,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Callable;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -39,7 +32,6 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongFunction;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -48,7 +40,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Measures the fairness and the cost of tenants on three processes with 256 MB each. Workers are 2 ms away, messages have
+ * Measures how long a new tenant waits behind a flood, on three processes with 256 MB each. Workers are 2 ms away, messages have
  * 100 bytes, and fsync is on. {@code -Dbenchmark.messages=N} scales the backlogs.
  */
 @Tag("benchmark")
@@ -191,124 +183,5 @@ final class TenantsIT {
                 HttpResponse.BodyHandlers.ofString());
         assertThat(response.statusCode()).as(response.body()).isEqualTo(200);
         return JSON.readTree(response.body());
-    }
-
-    private enum Jobs {
-        QUICK,
-        SLOW,
-        FAILING
-    }
-
-    /**
-     * @param leasesBeyondShare how far tenant 0 was above a tenth of the leases, at most
-     */
-    private record Shares(Map<String, Long> handled, double leasesBeyondShare) {
-        long ofOthers() {
-            return handled.values().stream().mapToLong(Long::longValue).sum() - handled.getOrDefault("0", 0L);
-        }
-    }
-
-    @Test
-    void sharesOfTenTenants() {
-        share(Jobs.QUICK);
-        share(Jobs.FAILING);
-        Shares equal = share(Jobs.QUICK);
-        double all = equal.ofOthers() + equal.handled().get("0");
-        print(
-                "ten tenants get %.2f to %.2f %% of %,.0f jobs/s",
-                100 * Collections.min(equal.handled().values()) / all,
-                100 * Collections.max(equal.handled().values()) / all,
-                all / SAMPLE.toSeconds());
-        Shares failing = share(Jobs.FAILING);
-        print("beside one whose jobs fail, the others keep %.2f", (double) failing.ofOthers() / equal.ofOthers());
-        Shares slow = share(Jobs.SLOW);
-        print(
-                "one whose jobs take 100 times as long holds at most %.1f leases beyond its share; the others keep %.2f",
-                slow.leasesBeyondShare(), (double) slow.ofOthers() / equal.ofOthers());
-    }
-
-    /** @param jobs those of tenant 0 */
-    private Shares share(Jobs jobs) {
-        RaftQueue<String> queue = fill("shares", (int) (3_000 * SAMPLE.toSeconds()), i -> of(Long.toString(i % 10)));
-        Map<String, Long> handled = new ConcurrentHashMap<>();
-        double beyondShare = 0;
-        Map<String, Long> sample;
-        try (Worker unused = queue.subscribe(HANDLERS, delivery -> handle(delivery, jobs, handled))) {
-            work(SAMPLE.toNanos() / 3);
-            handled.clear();
-            for (long end = System.nanoTime() + SAMPLE.toNanos(); System.nanoTime() - end < 0; work(10 * JOB_NANOS)) {
-                List<TenantStatus> tenants = queue.tenants(10);
-                double share = tenants.stream().mapToLong(TenantStatus::leased).sum() / 10.0;
-                for (TenantStatus tenant : tenants) {
-                    beyondShare = Math.max(beyondShare, tenant.name().equals("0") ? tenant.leased() - share : 0);
-                }
-            }
-            sample = Map.copyOf(handled);
-        }
-        queue.purge();
-        return new Shares(sample, beyondShare);
-    }
-
-    private static void handle(Delivery<String> delivery, Jobs jobs, Map<String, Long> handled) {
-        String tenant = delivery.message().tenant();
-        Jobs own = tenant.equals("0") ? jobs : Jobs.QUICK;
-        work(own == Jobs.SLOW ? 100 * JOB_NANOS : JOB_NANOS);
-        handled.merge(tenant, 1L, Long::sum);
-        if (own == Jobs.FAILING) {
-            delivery.nack("connection refused");
-        }
-    }
-
-    @Test
-    void drainRatesBesideGroups() throws Exception {
-        int count = MILLION / 10;
-        InterleavedComparison.Round round = comparison -> {
-            double grouped = drain(count, i -> SendOptions.none().group("group-" + i % 10_000));
-            comparison.addSample("1 tenant, messages/s", drain(count, i -> of("tenant")), grouped);
-            comparison.addSample("10,000 tenants, messages/s", drain(count, i -> of("tenant-" + i % 10_000)), grouped);
-        };
-        InterleavedComparison.warmUp(round);
-        InterleavedComparison.compareWith("10,000 groups", round);
-    }
-
-    @Test
-    void largeBacklogs() throws InterruptedException {
-        for (int tenants : new int[] {1, 100_000}) {
-            LongFunction<SendOptions> options = i -> of("tenant-" + i % tenants);
-            drain(MILLION / 5, options);
-            double large = drain(2 * MILLION, options);
-            double small = drain(MILLION / 5, options);
-            print(
-                    "%,d tenants: %,d messages drain at %,.0f/s, and each takes %.2f times as long as among a tenth",
-                    tenants, 2 * MILLION, large, small / large);
-        }
-    }
-
-    /** Returns the rate at which no-op handlers empty a backlog. */
-    private double drain(int count, LongFunction<SendOptions> options) throws InterruptedException {
-        RaftQueue<String> queue = fill("drained", count, options);
-        var left = new CountDownLatch(count);
-        long start = System.nanoTime();
-        try (Worker unused = queue.subscribe(HANDLERS, delivery -> left.countDown())) {
-            left.await();
-            return count * 1e9 / (System.nanoTime() - start);
-        }
-    }
-
-    @Test
-    void tenantThatFillsTheHeap() {
-        RaftQueue<String> queue = near.queue("full", PayloadCodec.string());
-        var sent = new LongAdder();
-        assertThatThrownBy(() -> {
-                    while (sent.sum() < 100L * MILLION) {
-                        fill(queue.name(), 2_000, i -> of("flood"));
-                        sent.add(2_000);
-                    }
-                })
-                .isInstanceOf(OverloadedException.class)
-                .hasMessageContaining("tenant flood");
-        fill(queue.name(), 20_000, i -> of("tenant-" + i % 100));
-        await().until(() -> "heap".equals(queue.tenants(1).get(0).refusedBy()));
-        print("one tenant was refused at %,d messages, and 100 others still sent", sent.sum());
     }
 }

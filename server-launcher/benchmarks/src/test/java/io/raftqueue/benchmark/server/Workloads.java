@@ -1,6 +1,5 @@
 package io.raftqueue.benchmark.server;
 
-import static io.raftqueue.benchmark.server.BrokerClient.BULK_QUEUE;
 import static io.raftqueue.benchmark.server.BrokerClient.QUEUE;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -34,8 +33,6 @@ import java.util.stream.IntStream;
 final class Workloads implements AutoCloseable {
     private static final long NANOS = TimeUnit.MILLISECONDS.toNanos(Integer.getInteger("benchmark.millis", 1_500));
     private static final int SMALL = 100;
-    private static final int BULK = 512 << 10;
-    private static final int BULK_IN_FLIGHT = 16;
     private static final int PACED_PER_SECOND = 500;
 
     /** Latencies count from this time on, when the workers are in a steady state. */
@@ -43,9 +40,6 @@ final class Workloads implements AutoCloseable {
 
     /** A producer and a worker do not share a client. */
     private record Clients(BrokerClient producer, BrokerClient worker) {}
-
-    /** The results of small sends, one at a time, while the same client sends large messages to another queue. */
-    record Mixed(double smallMicros, double bulkMegabytesPerSecond) {}
 
     /** The time from the call of a send to the start of its handler. */
     record Latency(double p50Micros, double p99Micros) {}
@@ -80,15 +74,13 @@ final class Workloads implements AutoCloseable {
         return clients;
     }
 
-    private static Load.Stats send(BrokerClient client, String queue, int bytes, int inFlight)
-            throws InterruptedException {
+    private static Load.Stats send(BrokerClient client, int bytes, int inFlight) throws InterruptedException {
         byte[] payload = Load.payload(bytes);
-        return Load.runFor(inFlight, NANOS, () -> client.send(queue, payload));
+        return Load.runFor(inFlight, NANOS, () -> client.send(QUEUE, payload));
     }
 
     private void purge() throws Exception {
         clients(0).producer().purge(QUEUE);
-        clients(0).producer().purge(BULK_QUEUE);
     }
 
     /** Returns the names of this many queues, which the clients at this distance can use. */
@@ -138,8 +130,8 @@ final class Workloads implements AutoCloseable {
         return stats.perSecond();
     }
 
-    double sendsPerSecond(int delayMillis, int inFlight) throws Exception {
-        return sendsPerSecond(delayMillis, SMALL, inFlight);
+    double sendsPerSecond(int inFlight) throws Exception {
+        return sendsPerSecond(SMALL, inFlight);
     }
 
     /** Each client has one send in flight. */
@@ -148,7 +140,7 @@ final class Workloads implements AutoCloseable {
             fleet.add(opened(factory.connect(port)));
         }
         List<FutureTask<Load.Stats>> senders = fleet.subList(0, size).stream()
-                .map(client -> new FutureTask<>(() -> send(client, QUEUE, SMALL, 1)))
+                .map(client -> new FutureTask<>(() -> send(client, SMALL, 1)))
                 .toList();
         senders.forEach(sender -> new Thread(sender, "sender").start());
         double rate = 0;
@@ -160,23 +152,13 @@ final class Workloads implements AutoCloseable {
     }
 
     double megabytesPerSecond(int bytes, int inFlight) throws Exception {
-        return sendsPerSecond(0, bytes, inFlight) * bytes / 1e6;
+        return sendsPerSecond(bytes, inFlight) * bytes / 1e6;
     }
 
-    private double sendsPerSecond(int delayMillis, int bytes, int inFlight) throws Exception {
-        Load.Stats stats = send(clients(delayMillis).producer(), QUEUE, bytes, inFlight);
+    private double sendsPerSecond(int bytes, int inFlight) throws Exception {
+        Load.Stats stats = send(clients(0).producer(), bytes, inFlight);
         purge();
         return stats.perSecond();
-    }
-
-    Mixed smallBesideLarge(int delayMillis) throws Exception {
-        BrokerClient client = clients(delayMillis).producer();
-        var bulk = new FutureTask<>(() -> send(client, BULK_QUEUE, BULK, BULK_IN_FLIGHT));
-        new Thread(bulk, "bulk").start();
-        Mixed mixed = new Mixed(
-                send(client, QUEUE, SMALL, 1).p50Ms() * 1e3, bulk.get().perSecond() * BULK / 1e6);
-        purge();
-        return mixed;
     }
 
     /** Fills the queue, and counts from the first handled message until it is empty or the time is over. */
@@ -215,8 +197,8 @@ final class Workloads implements AutoCloseable {
     }
 
     /** Sends at a fixed rate, and returns the median time from the call to the start of the handler. */
-    double sendToHandlerMicros(int delayMillis, Handlers handlers) throws Exception {
-        return sendToHandler(delayMillis, 1, handlers, PACED_PER_SECOND).p50Micros();
+    double sendToHandlerMicros(Handlers handlers) throws Exception {
+        return sendToHandler(0, 1, handlers, PACED_PER_SECOND).p50Micros();
     }
 
     /** Sends at a fixed rate to the queues in turn. */
