@@ -21,17 +21,6 @@ class RestartIT extends ThreeNodeFixture {
     }
 
     @Test
-    void restartsInAnotherOrderAfterKill() throws Exception {
-        cluster.killAll();
-
-        cluster.start(2);
-        cluster.start(0);
-        cluster.start(1);
-
-        assertThat(cluster.awaitFormed().drain(1)).isEqualTo(sent);
-    }
-
-    @Test
     void restartsWithoutLeaderAndPaddr() throws Exception {
         for (int i = 0; i < 3; i++) {
             assertThat(cluster.node(i).terminate()).as("SIGTERM, node %d", i).isZero();

@@ -20,7 +20,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
@@ -37,7 +36,7 @@ import org.junit.jupiter.api.Timeout;
 /**
  * A healthy queue beside one whose messages all fail, on three nodes with 256 MB. {@code -Dneighbor.messages=N} sets the
  * number of failing messages, a multiple of 100. A healthy send waits for the Raft thread, so each phase bounds that
- * thread's work for each failing message. It also prints the healthy queue's longest send, which is too noisy to assert.
+ * thread's work for each failing message. The duration of a healthy send is too noisy to assert.
  */
 @Tag("campaign")
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
@@ -57,7 +56,6 @@ class FailingNeighborIT extends ThreeNodeFixture {
 
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private final List<RaftThreadWork> work = new ArrayList<>();
-    private long phaseNanos;
     private RaftQueueClient neighbor;
     private RaftQueueClient sender;
     private RaftQueue<byte[]> healthy;
@@ -81,7 +79,9 @@ class FailingNeighborIT extends ThreeNodeFixture {
         neighbor = client();
         sender = client();
         healthy = sender.queue("healthy", PayloadCodec.bytes());
-        longestSendFor(WARM_UP.toNanos());
+        for (long start = System.nanoTime(); System.nanoTime() - start < WARM_UP.toNanos(); ) {
+            healthy.send(new byte[SMALL_BYTES]);
+        }
     }
 
     @AfterEach
@@ -115,7 +115,7 @@ class FailingNeighborIT extends ThreeNodeFixture {
         measure("the polls", () -> pollAll(failing, received));
 
         assertThat(received.cardinality()).isEqualTo(MESSAGES);
-        verify();
+        assertNodesSurvived();
     }
 
     private static byte[] payload(int number) {
@@ -165,7 +165,7 @@ class FailingNeighborIT extends ThreeNodeFixture {
                 .filteredOn(queue -> queue.name().equals("failing"))
                 .singleElement()
                 .satisfies(queue -> assertThat(queue.delayed()).isEqualTo(MESSAGES));
-        verify();
+        assertNodesSurvived();
     }
 
     /** Sends and leases the messages, and returns the phase that nacks them. */
@@ -208,54 +208,24 @@ class FailingNeighborIT extends ThreeNodeFixture {
     private void measure(String name, Phase phase) throws Exception {
         RaftThreadWork leader = work.get(cluster.leader());
         long workBefore = leader.allocatedBytes();
-        long start = System.nanoTime();
         Future<?> running = threads.submit(() -> {
             phase.run();
             return null;
         });
-        long longest = 0;
         long sends = 0;
         do {
             sends++;
-            longest = Math.max(longest, timeOneSend());
+            healthy.send(new byte[SMALL_BYTES]);
         } while (!running.isDone());
         running.get();
-        long elapsed = System.nanoTime() - start;
-        phaseNanos += elapsed;
         long workPerMessage = (leader.allocatedBytes() - workBefore) / (MESSAGES + sends);
-        System.out.printf(
-                Locale.ROOT,
-                "%s took %.1f s; longest send: %.1f ms; work per message: %d bytes%n",
-                name,
-                elapsed / 1e9,
-                longest / 1e6,
-                workPerMessage);
+        System.out.println("work per message during " + name + ": " + workPerMessage + " bytes");
         assertThat(workPerMessage)
                 .as("bytes that the Raft thread allocated per message during %s", name)
                 .isBetween(1L, MAX_WORK_BYTES);
     }
 
-    private long longestSendFor(long nanos) {
-        long longest = 0;
-        for (long start = System.nanoTime(); System.nanoTime() - start < nanos; ) {
-            longest = Math.max(longest, timeOneSend());
-        }
-        return longest;
-    }
-
-    private long timeOneSend() {
-        long start = System.nanoTime();
-        healthy.send(new byte[SMALL_BYTES]);
-        return System.nanoTime() - start;
-    }
-
-    /**
-     * The longest of many sends grows with their time, so the comparison lasts as long as the phases did. It must also be
-     * long enough to include garbage collections, or its result would halve by chance.
-     */
-    private void verify() {
-        long alone = longestSendFor(Math.max(phaseNanos, WARM_UP.toNanos()));
-        System.out.printf(Locale.ROOT, "longest send without the failures: %.1f ms%n", alone / 1e6);
+    private void assertNodesSurvived() {
         for (int node = 0; node < 3; node++) {
             assertThat(cluster.node(node).isAlive()).isTrue();
             assertThat(cluster.node(node).err()).noneMatch(line -> line.contains("OutOfMemoryError"));

@@ -11,7 +11,6 @@ import io.raftqueue.system.traffic.LongPoll;
 import java.io.IOException;
 import java.net.URI;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -58,10 +57,12 @@ class ManyLongPollsIT extends ThreeNodeFixture {
             System.out.printf("%d clients wait at a follower with %d threads%n", CLIENTS, threads);
             assertThat(threads).isLessThanOrEqualTo(MAX_THREADS);
 
-            long baseline = p99OfOtherSends("quiet", sender);
-            long underLoad = p99OfOtherSends("orders", sender);
-            System.out.printf(
-                    "p99 of other sends: %d µs, and %d µs while the waiting clients are served%n", baseline, underLoad);
+            for (int sent = 1; sent <= CLIENTS; sent++) {
+                send(sender, "orders");
+                if (sent % 10 == 0) {
+                    send(sender, "others"); // other queues are served meanwhile
+                }
+            }
         }
         assertThat(receivedIds()).as("each message once").hasSize(CLIENTS);
     }
@@ -87,25 +88,6 @@ class ManyLongPollsIT extends ThreeNodeFixture {
 
             assertThat(receivedIds()).isEqualTo(new TreeSet<>(ids));
         }
-    }
-
-    /**
-     * Sends one message per waiting client to the queue. After every tenth, times a send to a separate queue; returns
-     * the p99.
-     */
-    private long p99OfOtherSends(String queue, HttpConnection sender) throws IOException {
-        long[] micros = new long[CLIENTS / 10];
-        for (int sent = 0; sent < CLIENTS; sent++) {
-            send(sender, queue);
-
-            if (sent % 10 == 9) {
-                long begin = System.nanoTime();
-                send(sender, "others");
-                micros[sent / 10] = (System.nanoTime() - begin) / 1_000;
-            }
-        }
-        Arrays.sort(micros);
-        return micros[micros.length * 99 / 100];
     }
 
     private static void send(HttpConnection sender, String queue) throws IOException {

@@ -5,9 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.system.harness.NodeProcess;
 import io.raftqueue.system.harness.ThreeNodeFixture;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -31,7 +29,7 @@ class LostDirectoryIT extends ThreeNodeFixture {
     }
 
     @Test
-    void wipedBootstrapNodeExitsWithRemedy() throws Exception {
+    void wipedBootstrapNodeExitsWithARemedyThatWorks() throws Exception {
         cluster.startAll();
         String clusterId = cluster.node(0).stat("cluster");
         cluster.send(0, "kept");
@@ -49,23 +47,25 @@ class LostDirectoryIT extends ThreeNodeFixture {
                 .matches(
                         "node01 belongs to cluster \\S+ \\(leader node0[23], localhost:\\d+\\) but \\./tmp/node01 is empty:"
                                 + " start it without -leader, with -paddr=localhost:\\d+");
-        Set<String> ids = new HashSet<>();
-        ids.add(clusterId);
-        ids.add(cluster.node(1).stat("cluster"));
-        ids.add(cluster.node(2).stat("cluster"));
-        assertThat(ids).hasSize(1);
-        assertThat(cluster.receive(1)).isEqualTo("kept");
+        assertThat(List.of(cluster.node(1).stat("cluster"), cluster.node(2).stat("cluster")))
+                .containsOnly(clusterId);
+
+        cluster.start(0, cluster.baseCommandLine(0) + " -paddr=" + cluster.httpAddress(2));
+        cluster.node(0).awaitLine("node01 is follower in cluster \\S+ \\(leader node0[23], 3 members\\)");
+        assertThat(cluster.receive(0)).isEqualTo("kept");
     }
 
     @Test
-    void suggestedRemedyWorks() throws Exception {
-        cluster.startAll();
-        cluster.send(0, "kept");
-        cluster.wipe(0);
+    void wipedLeaderOfFixedMembersRejoinsWithSameCommandLine() throws Exception {
+        cluster.useFixedMembers().startAll();
+        List<String> sent = cluster.storeMany(50);
+        String id = cluster.node(0).stat("cluster");
+        int lost = cluster.leader();
+        cluster.wipe(lost);
 
-        cluster.start(0, cluster.baseCommandLine(0) + " -paddr=" + cluster.httpAddress(2));
+        cluster.rejoin(lost);
 
-        cluster.node(0).awaitLine("node01 is follower in cluster \\S+ \\(leader node0[23], 3 members\\)");
-        assertThat(cluster.receive(0)).isEqualTo("kept");
+        assertThat(cluster.node(lost).stat("cluster")).isEqualTo(id);
+        assertThat(cluster.drain(lost)).isEqualTo(sent);
     }
 }

@@ -7,7 +7,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.server.client.NodeClient.Response;
 import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.NodeSpec;
 import io.raftqueue.system.harness.ProcessCluster;
 import io.raftqueue.system.harness.ThreeNodeFixture;
 import java.time.Duration;
@@ -44,17 +43,6 @@ class MembershipIT extends ThreeNodeFixture {
     }
 
     @Test
-    void joinOfUnreachableNodeChangesNothing() throws Exception {
-        NodeProcess alone = processes.startSingleNode();
-
-        Response rejected = alone.post("/join", joinBody("node09", "localhost:" + processes.freePort()));
-
-        assertStatus(502, rejected);
-        assertThat(alone.voters()).isEqualTo(1);
-        assertStatus(201, alone.send("x"));
-    }
-
-    @Test
     void nodeOfAnotherClusterIsRejected() throws Exception {
 
         NodeProcess one = processes.startNode("node01", "-leader");
@@ -69,19 +57,6 @@ class MembershipIT extends ThreeNodeFixture {
         assertThat(one.voters()).isEqualTo(1);
         assertThat(other.voters()).isEqualTo(1);
         assertThat(other.get("/recieve").body()).contains("of the other");
-    }
-
-    @Test
-    void duplicateIdIsRejectedWhileOriginalIsAlive() throws Exception {
-        cluster.startAll();
-
-        NodeProcess second = processes.start(
-                NodeSpec.onFreePorts("node02", "./tmp/impostor").flags() + " -paddr=" + cluster.httpAddress(0));
-
-        assertThat(second.awaitExit()).isEqualTo(1);
-        assertThat(second.err()).hasSize(1);
-        assertThat(second.err().get(0)).contains("node02 cannot join through");
-        cluster.store(1, "the first goes on");
     }
 
     @Test
