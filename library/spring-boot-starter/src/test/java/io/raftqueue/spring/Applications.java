@@ -1,5 +1,6 @@
 package io.raftqueue.spring;
 
+import io.raftqueue.QueueProvider;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Path;
@@ -47,6 +48,14 @@ public final class Applications implements AfterEachCallback {
 
     public ConfigurableApplicationContext start(Class<?> bean, String... properties) {
         return start(List.of(bean, StarterOnly.class), context -> {}, properties);
+    }
+
+    /** Starts an application on a node of the test, which does not close with it. */
+    public ConfigurableApplicationContext startOn(QueueProvider node, Class<?> bean, String... properties) {
+        return start(
+                List.of(bean, StarterOnly.class),
+                context -> context.getBeanFactory().registerSingleton("node", node),
+                properties);
     }
 
     public ConfigurableApplicationContext start(

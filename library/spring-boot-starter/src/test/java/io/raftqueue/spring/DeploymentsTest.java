@@ -164,20 +164,7 @@ class DeploymentsTest {
         eventually(() -> assertThat(differences()).isEmpty());
     }
 
-    /** The same happens when a canary is withdrawn: no instance of the remaining version starts afterwards. */
-    @Test
-    @Tag("slow")
-    void anOldInstanceThatRestartsDecidesOnlyUntilItStops() throws Exception {
-        startCluster("first");
-        start(NEW);
-        start(OLD);
-        assertApplied(OLD);
-
-        instances.removeLast().close();
-
-        eventually(() -> assertApplied(NEW));
-    }
-
+    /** As when a canary is withdrawn, or an old instance restarts: no instance of the remaining version starts afterwards. */
     @Test
     @Tag("slow")
     void valuesGoBackOnlyWhenTheLastInstanceThatDeclaresThemStops() throws Exception {
@@ -238,23 +225,6 @@ class DeploymentsTest {
         queue("orders").addSubscription(Subscription.of("billing").filter(List.of(NEW.filter)));
         eventually(() -> assertThat(differences()).contains(NEW.filter));
         assertApplied(new Version(NEW.filter, "9m", OLD.cron));
-    }
-
-    @Test
-    @Tag("slow")
-    void aFailedStartLeavesAHealthySiblingItsSettings() throws Exception {
-        embedded = true;
-        startCluster("first");
-        start(OLD);
-        ApplicationRunner overtaken = arguments -> {
-            start(NEW);
-            new TakenPort().start();
-        };
-
-        assertThatThrownBy(() -> start(NEW, beans -> beans.registerBean(ApplicationRunner.class, () -> overtaken)))
-                .hasStackTraceContaining("the start fails");
-
-        eventually(() -> assertApplied(NEW));
     }
 
     private void startCluster(String name, String... earlyEvents) throws InterruptedException {

@@ -19,6 +19,7 @@ import io.raftqueue.SendOptions;
 import io.raftqueue.Tls;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.internal.base.access.Token;
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.Proxies;
 import io.raftqueue.simulation.SampleSettings;
@@ -27,13 +28,10 @@ import io.raftqueue.spring.Applications.StarterOnly;
 import io.raftqueue.spring.internal.declaration.QueueConfigurer;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.MessageDigest;
 import java.time.Duration;
 import java.util.Collections;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -265,8 +263,6 @@ class ModesTest {
     @Test
     void aClientUsesItsTokenAndBundleAndReportsRefusedSettings() throws Exception {
         String token = "rq_" + "a".repeat(43);
-        String hash = HexFormat.of()
-                .formatHex(MessageDigest.getInstance("SHA-256").digest(token.getBytes(StandardCharsets.UTF_8)));
         var authority = new TestAuthority("shop");
         Path pem = authority.issue("localhost").writeTo(directory.resolve("server.pem"));
         TestAuthority.write(directory.resolve("ca.pem"), TestAuthority.pem(authority.certificate));
@@ -274,7 +270,8 @@ class ModesTest {
         applications.closeLater(HttpAdapter.builder(applications.closeLater(RaftNode.temporary()))
                 .address("localhost:" + port)
                 .tls(Tls.pem(pem))
-                .access(Files.writeString(directory.resolve("access"), "shop sha256:" + hash + " send,receive\n"))
+                .access(Files.writeString(
+                        directory.resolve("access"), "shop sha256:" + Token.hash(token) + " send,receive\n"))
                 .start());
         var application = applications.start(
                 Greetings.class,
@@ -299,11 +296,8 @@ class ModesTest {
                         .sendAsync("hello"))
                 .toList()
                 .forEach(CompletableFuture::join);
-        var application = applications.start(
-                List.of(Greetings.class, StarterOnly.class),
-                beans -> beans.getBeanFactory().registerSingleton("node", node),
-                "raftqueue.queues.extra.lease=5m",
-                "raftqueue.queues.greetings.lease=5m");
+        var application = applications.startOn(
+                node, Greetings.class, "raftqueue.queues.extra.lease=5m", "raftqueue.queues.greetings.lease=5m");
         await().until(() -> health(application).details().containsKey("refusedSettings"));
         assertThat(application.getBean(Greetings.class).received.take()).isEqualTo("hello");
     }

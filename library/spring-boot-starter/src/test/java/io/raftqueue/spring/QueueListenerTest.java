@@ -25,11 +25,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.stream.Stream;
+import kotlin.coroutines.Continuation;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -187,6 +189,19 @@ class QueueListenerTest {
                         return new CompletableFuture<>();
                     }
                 }),
+                arguments("it returns Callable", new Object() {
+                    @QueueListener("q")
+                    Callable<Order> ship(Order order) {
+                        return () -> order;
+                    }
+                }),
+                arguments("it is a suspend function: remove suspend, and wrap its body in runBlocking", new Object() {
+                    /** Kotlin compiles {@code suspend fun ship(order: Order)} to this signature. */
+                    @QueueListener("q")
+                    Object ship(Order order, Continuation<Object> continuation) {
+                        return order;
+                    }
+                }),
                 arguments("take a List<Delivery<T>> and call setResult", new Object() {
                     @QueueListener("q")
                     List<Order> ship(List<Order> orders) {
@@ -274,7 +289,7 @@ class QueueListenerTest {
 
     @Test
     void aPipelinedListenerGetsSeveralMessagesOfAGroup() throws Exception {
-        var application = applications.start(List.of(Pipelined.class, StarterOnly.class), beans -> {}, TEMPORARY);
+        var application = applications.start(Pipelined.class, TEMPORARY);
 
         application
                 .getBean(RaftNode.class)
@@ -310,8 +325,7 @@ class QueueListenerTest {
     @ParameterizedTest
     @CsvSource({"raftqueue.listener.pipelined=true, 3", "raftqueue.listener.enabled=true, 1"})
     void aPropertySetsTheDefaultOfPipelined(String property, int batchSize) {
-        var application =
-                applications.start(List.of(PipelinedOrNot.class, StarterOnly.class), beans -> {}, TEMPORARY, property);
+        var application = applications.start(PipelinedOrNot.class, TEMPORARY, property);
         Map<String, Integer> expected = Map.of("omitted", batchSize, "written", 1, "composed", 1);
 
         for (String queue : expected.keySet()) {
@@ -348,10 +362,7 @@ class QueueListenerTest {
                 each -> group == null ? SendOptions.none() : SendOptions.none().group(group));
         queue.send("{\"cents\":6}", SendOptions.none().group("other"));
 
-        var application = applications.start(
-                List.of(OrderedBatches.class, StarterOnly.class),
-                beans -> beans.getBeanFactory().registerSingleton("node", node),
-                "threads=" + threads);
+        var application = applications.startOn(node, OrderedBatches.class, "threads=" + threads);
 
         await().until(() -> node.queueStats("events").acked() == 5
                 && node.queueStats("events").dead() == 1);

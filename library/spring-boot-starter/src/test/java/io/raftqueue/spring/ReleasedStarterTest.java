@@ -18,7 +18,6 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.released.PublicApi;
 import io.raftqueue.released.Releases;
 import io.raftqueue.released.ReleasesSince;
-import io.raftqueue.spring.Applications.StarterOnly;
 import io.raftqueue.spring.internal.schedule.JobTimer;
 import io.raftqueue.spring.internal.schedule.Schedule;
 import io.raftqueue.spring.internal.schedule.TimerStep;
@@ -274,12 +273,7 @@ public class ReleasedStarterTest {
         RaftNode node = openRecordedJob(release);
         Instant started = Instant.now();
 
-        BlockingQueue<Instant> runs = applications
-                .start(
-                        List.of(Billing.class, StarterOnly.class),
-                        context -> context.getBeanFactory().registerSingleton("node", node))
-                .getBean(Billing.class)
-                .runs;
+        BlockingQueue<Instant> runs = applications.startOn(node, Billing.class).getBean(Billing.class).runs;
 
         for (Instant tick : WAITING_TICKS) {
             assertThat(runs.take()).isEqualTo(tick);

@@ -170,11 +170,8 @@ final class StarterRecorder {
     /** Starts an instance that declares a filter and a lease for the queue {@code billing}. */
     static ConfigurableApplicationContext startSubscriber(
             Applications applications, RaftNode node, String filter, String lease) {
-        return applications.start(
-                List.of(Subscriber.class, StarterOnly.class),
-                context -> context.getBeanFactory().registerSingleton("node", node),
-                "filter=" + filter,
-                "raftqueue.queues.billing.lease=" + lease);
+        return applications.startOn(
+                node, Subscriber.class, "filter=" + filter, "raftqueue.queues.billing.lease=" + lease);
     }
 
     /** Returns the name and the text of each note and marker that a withdrawn canary leaves, separated by a tab. */

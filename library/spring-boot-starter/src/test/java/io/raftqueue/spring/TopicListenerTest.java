@@ -1,6 +1,5 @@
 package io.raftqueue.spring;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -15,14 +14,13 @@ import io.raftqueue.Subscription;
 import io.raftqueue.SubscriptionStatus;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.internal.base.access.Token;
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.spring.Applications.StarterOnly;
 import io.raftqueue.spring.internal.support.SetupException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.MessageDigest;
 import java.time.Duration;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
@@ -70,10 +68,7 @@ class TopicListenerTest {
     }
 
     private ConfigurableApplicationContext start(Class<?> bean, String... properties) {
-        return applications.start(
-                List.of(bean, StarterOnly.class),
-                beans -> beans.getBeanFactory().registerSingleton("node", node),
-                properties);
+        return applications.startOn(node, bean, properties);
     }
 
     private ConfigurableApplicationContext startBeforeTheCluster(String address) {
@@ -211,7 +206,7 @@ class TopicListenerTest {
         String subscriber = "rq_" + "b".repeat(43);
         Path access = Files.writeString(
                 directory.resolve("access"),
-                "reader " + hash(reader) + " receive\nsubscriber " + hash(subscriber)
+                "reader sha256:" + Token.hash(reader) + " receive\nsubscriber sha256:" + Token.hash(subscriber)
                         + " send,receive orders,billing\n");
         HttpAdapter http = applications.closeLater(
                 HttpAdapter.builder(node).address("127.0.0.1:0").access(access).start());
@@ -236,11 +231,6 @@ class TopicListenerTest {
         assertThat(warnings.lines)
                 .filteredOn(line -> line.contains("billing.handover"))
                 .hasSize(1);
-    }
-
-    private static String hash(String token) throws Exception {
-        return "sha256:"
-                + HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(token.getBytes(UTF_8)));
     }
 
     @Test
@@ -290,11 +280,9 @@ class TopicListenerTest {
     @Test
     void readinessWaitsForTheSubscription() {
         var answer = new CompletableFuture<Void>();
-        MethodInterceptor gatedQueues = subscribingAfter(answer);
-        var application = applications.start(
-                List.of(Billing.class, StarterOnly.class),
-                beans -> beans.getBeanFactory()
-                        .registerSingleton("node", intercepted(QueueProvider.class, node, gatedQueues)),
+        var application = applications.startOn(
+                nodeWith(QueueProvider.class, "addSubscription", answer::join),
+                Billing.class,
                 "raftqueue.readiness=true",
                 "raftqueue.timeout=50ms");
         var availability = application.getBean(ApplicationAvailability.class);
@@ -308,16 +296,18 @@ class TopicListenerTest {
         assertThat(subscriptions()).hasSize(1);
     }
 
-    private static MethodInterceptor subscribingAfter(CompletableFuture<Void> answer) {
-        MethodInterceptor gate = call -> {
-            if (call.getMethod().getName().equals("addSubscription")) {
-                answer.join();
+    /** Returns the node as this type. Its queues run the action before each call of the method. */
+    private QueueProvider nodeWith(Class<? extends QueueProvider> type, String method, Runnable action) {
+        MethodInterceptor ofQueue = call -> {
+            if (call.getMethod().getName().equals(method)) {
+                action.run();
             }
             return call.proceed();
         };
-        return call -> call.getMethod().getName().equals("queue")
-                ? intercepted(RaftQueue.class, call.proceed(), gate)
+        MethodInterceptor ofNode = call -> call.getMethod().getName().equals("queue")
+                ? intercepted(RaftQueue.class, call.proceed(), ofQueue)
                 : call.proceed();
+        return type.cast(intercepted(type, node, ofNode));
     }
 
     @Test
@@ -325,11 +315,8 @@ class TopicListenerTest {
         node.awaitReady(Duration.ofSeconds(60));
         var answer = new CompletableFuture<Void>();
         try {
-            var application = applications.start(
-                    List.of(Billing.class, StarterOnly.class),
-                    beans -> beans.getBeanFactory()
-                            .registerSingleton("node", intercepted(RaftNode.class, node, subscribingAfter(answer))),
-                    "raftqueue.timeout=50ms");
+            var application = applications.startOn(
+                    nodeWith(RaftNode.class, "addSubscription", answer::join), Billing.class, "raftqueue.timeout=50ms");
             var availability = application.getBean(ApplicationAvailabilityBean.class);
             await().until(() -> availability.getReadinessState() == ReadinessState.REFUSING_TRAFFIC);
 
@@ -349,20 +336,12 @@ class TopicListenerTest {
     @Test
     void untilTheUpgradeOnlyTheTopicWaits() throws Exception {
         var upgraded = new AtomicBoolean();
-        MethodInterceptor gate = call -> {
-            if (call.getMethod().getName().equals("addSubscription") && !upgraded.get()) {
+        QueueProvider upgrading = nodeWith(QueueProvider.class, "addSubscription", () -> {
+            if (!upgraded.get()) {
                 throw new NoLeaderException("not every member has topics");
             }
-            return call.proceed();
-        };
-        MethodInterceptor gatedQueues = call -> call.getMethod().getName().equals("queue")
-                ? intercepted(RaftQueue.class, call.proceed(), gate)
-                : call.proceed();
-        var application = applications.start(
-                List.of(BillingAndLeftovers.class, StarterOnly.class),
-                beans -> beans.getBeanFactory()
-                        .registerSingleton("node", intercepted(QueueProvider.class, node, gatedQueues)),
-                "raftqueue.timeout=5m");
+        });
+        var application = applications.startOn(upgrading, BillingAndLeftovers.class, "raftqueue.timeout=5m");
         QueueTemplate queues = application.getBean(QueueTemplate.class);
         BlockingQueue<String> received = application.getBean(Billing.class).received;
 
@@ -391,19 +370,9 @@ class TopicListenerTest {
     @Tag("slow")
     void manyDeclarationsAreComparedAtTenReadsASecond() {
         BlockingQueue<Long> reads = new LinkedBlockingQueue<>();
-        MethodInterceptor timed = call -> {
-            if (call.getMethod().getName().equals("settings")) {
-                reads.add(System.nanoTime());
-            }
-            return call.proceed();
-        };
-        MethodInterceptor timedQueues = call -> call.getMethod().getName().equals("queue")
-                ? intercepted(RaftQueue.class, call.proceed(), timed)
-                : call.proceed();
-        applications.start(
-                List.of(StarterOnly.class),
-                beans -> beans.getBeanFactory()
-                        .registerSingleton("node", intercepted(QueueProvider.class, node, timedQueues)),
+        applications.startOn(
+                nodeWith(QueueProvider.class, "settings", () -> reads.add(System.nanoTime())),
+                StarterOnly.class,
                 IntStream.range(0, 100)
                         .mapToObj(queue -> "raftqueue.queues.q" + queue + ".lease=5m")
                         .toArray(String[]::new));

@@ -1,6 +1,5 @@
 package io.raftqueue.spring.internal.declaration;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -13,6 +12,7 @@ import io.raftqueue.RaftQueueClient;
 import io.raftqueue.Subscription;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.internal.base.access.Token;
 import io.raftqueue.internal.model.settings.QueueSetting;
 import io.raftqueue.spring.Applications;
 import io.raftqueue.spring.ReleasedStarterTest;
@@ -20,11 +20,9 @@ import io.raftqueue.testing.TestClock;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.MessageDigest;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -142,8 +140,7 @@ class HandoverTest {
     @Tag("gate")
     void theRoleSendSuffices(@TempDir Path directory) throws Exception {
         String token = "rq_" + "s".repeat(43);
-        String entry = "shop sha256:"
-                + HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(token.getBytes(UTF_8)));
+        String entry = "shop sha256:" + Token.hash(token);
         Path access = Files.write(
                 directory.resolve("access"),
                 List.of(entry + " admin billing", entry + " receive orders", entry + " send billing.handover"));

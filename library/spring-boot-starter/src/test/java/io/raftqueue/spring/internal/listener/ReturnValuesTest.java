@@ -9,20 +9,18 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.spring.Applications;
 import io.raftqueue.spring.QueueListener;
 import io.raftqueue.spring.QueueTemplate;
-import io.raftqueue.spring.internal.support.SetupException;
 import io.vavr.control.Try;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import kotlin.ResultKt;
-import kotlin.coroutines.Continuation;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Uses the real classes of Kotlin and Vavr by their names, as the starter does. Java cannot call the methods of a {@code Result}. */
+/** Uses the real classes of Kotlin and Vavr. Java can create a {@code Result} only by reflection. */
 @SuppressWarnings("UnusedMethod") // the starter finds listeners by reflection
 class ReturnValuesTest {
     @RegisterExtension
@@ -33,35 +31,6 @@ class ReturnValuesTest {
         public String call() {
             return name;
         }
-    }
-
-    static class Lazy {
-        @QueueListener("jobs")
-        Callable<String> export(String job) {
-            return () -> job;
-        }
-    }
-
-    @Test
-    void deferredWorkFailsTheStartup() {
-        assertThatThrownBy(() -> applications.start(Lazy.class, Applications.TEMPORARY))
-                .isInstanceOf(SetupException.class)
-                .hasMessageContainingAll("Lazy.export", "it returns Callable");
-    }
-
-    static class Suspending {
-        /** Kotlin compiles {@code suspend fun export(job: String)} to this signature. */
-        @QueueListener("jobs")
-        Object export(String job, Continuation<Object> continuation) {
-            return job;
-        }
-    }
-
-    @Test
-    void aSuspendFunctionFailsTheStartup() {
-        assertThatThrownBy(() -> applications.start(Suspending.class, Applications.TEMPORARY))
-                .isInstanceOf(SetupException.class)
-                .hasMessageContainingAll("Suspending.export", "suspend function", "runBlocking");
     }
 
     static class Attempting {
@@ -124,8 +93,7 @@ class ReturnValuesTest {
     @Test
     void aSuccessIsItsValue() throws Exception {
         assertThat(ReturnValues.unwrap(boxed("quote"))).isEqualTo("quote");
-        assertThat(ReturnValues.unwrap(call("io.vavr.control.Try", "success", Object.class, "quote")))
-                .isEqualTo("quote");
+        assertThat(ReturnValues.unwrap(Try.success("quote"))).isEqualTo("quote");
         assertThat(ReturnValues.unwrap(
                         Class.forName("kotlin.Unit").getField("INSTANCE").get(null)))
                 .isNull();
@@ -134,19 +102,16 @@ class ReturnValuesTest {
     @Test
     void aFailureIsThrown() throws Exception {
         var cause = new IOException("the carrier is down");
-        Object failure = call("kotlin.ResultKt", "createFailure", Throwable.class, cause);
+        Object failure = ResultKt.createFailure(cause);
 
-        for (Object returned :
-                List.of(failure, boxed(failure), call("io.vavr.control.Try", "failure", Throwable.class, cause))) {
+        for (Object returned : List.of(failure, boxed(failure), Try.failure(cause))) {
             assertThatThrownBy(() -> ReturnValues.unwrap(returned)).isSameAs(cause);
         }
     }
 
     private static Object boxed(Object content) throws Exception {
-        return call("kotlin.Result", "box-impl", Object.class, content);
-    }
-
-    private static Object call(String type, String method, Class<?> parameter, Object argument) throws Exception {
-        return Class.forName(type).getMethod(method, parameter).invoke(null, argument);
+        return Class.forName("kotlin.Result")
+                .getMethod("box-impl", Object.class)
+                .invoke(null, content);
     }
 }

@@ -348,8 +348,7 @@ abstract class MySqlFamilyOutboxTest extends ServerOutboxTest {
 
     @Test
     void namesThatACollationConfusesStayApart() throws SQLException {
-        OutboxTable table = table(Duration.ofMinutes(1));
-        table.prepare(true);
+        OutboxTable table = preparedTable();
         table.insert("orders", PAYLOAD, NONE.key("held").group("e"));
         for (String group : List.of("E", "e ", "é")) {
             table.insert("orders", PAYLOAD, NONE.key("free").group(group));

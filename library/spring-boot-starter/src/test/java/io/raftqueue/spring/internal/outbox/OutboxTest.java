@@ -90,6 +90,7 @@ import org.springframework.util.ReflectionUtils;
 /** {@code sendOnCommit} on H2. The subclasses of {@link ServerOutboxTest} run the same on real servers. */
 class OutboxTest {
     static final SendOptions NONE = SendOptions.none();
+    static final EncodedPayload PAYLOAD = new EncodedPayload(new byte[] {'x'}, "text/plain");
 
     @RegisterExtension
     final Applications applications = new Applications();
@@ -182,6 +183,16 @@ class OutboxTest {
             }
         }
         return connection;
+    }
+
+    OutboxTable table(Duration idleTimeout) {
+        return new OutboxTable(dataSource, "raftqueue_outbox", idleTimeout);
+    }
+
+    OutboxTable preparedTable() {
+        OutboxTable table = table(Duration.ofMinutes(1));
+        table.prepare(true);
+        return table;
     }
 
     QueueTemplate start(String... properties) {
@@ -305,19 +316,7 @@ class OutboxTest {
                         .executeWithoutResult(status -> send.run()))
                 .hasMessageContaining("another resource");
 
-        var afterCompletion = new CompletableFuture<Void>();
-        commit(() -> TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
-            @Override
-            public void afterCompletion(int status) {
-                var unused = afterCompletion.completeAsync(
-                        () -> {
-                            send.run();
-                            return null;
-                        },
-                        Runnable::run);
-            }
-        }));
-        assertThatThrownBy(afterCompletion::join).hasCauseInstanceOf(IllegalTransactionStateException.class);
+        assertThat(afterCompletion(false, send)).isInstanceOf(IllegalTransactionStateException.class);
 
         assertThatThrownBy(() -> commit(() -> queues.sendOnCommit("no spaces", "order")))
                 .isInstanceOf(IllegalArgumentException.class);
@@ -838,15 +837,11 @@ class OutboxTest {
 
     @Test
     void theOtherQueuesTakeTurnsAndKeepTheirOrderWhileOneIsHeldUp() {
-        var table = new OutboxTable(dataSource, "raftqueue_outbox", Duration.ofMinutes(1));
-        table.prepare(true);
+        OutboxTable table = preparedTable();
         commit(() -> {
             for (String queue : List.of("held", "busy", "mails")) {
                 for (int i = 0; i < 6; i++) {
-                    table.insert(
-                            queue,
-                            new EncodedPayload(new byte[] {'x'}, "text/plain"),
-                            NONE.key(queue + i).group("g"));
+                    table.insert(queue, PAYLOAD, NONE.key(queue + i).group("g"));
                 }
             }
         });
@@ -870,10 +865,9 @@ class OutboxTest {
         RaftQueue<String> other = queue("other");
         other.configure(settings -> settings.deduplicationWindow(Duration.ZERO));
         var response = new CompletableFuture<List<Long>>();
-        var table = new OutboxTable(dataSource, "raftqueue_outbox", Duration.ofMinutes(1));
-        table.prepare(true);
+        OutboxTable table = preparedTable();
         for (String queue : List.of("silent", "other")) {
-            table.insert(queue, new EncodedPayload(new byte[] {'x'}, "text/plain"), NONE.key(queue));
+            table.insert(queue, PAYLOAD, NONE.key(queue));
         }
         RaftQueue<?> silent = Proxies.of(RaftQueue.class, (proxy, method, arguments) -> response);
         QueueProvider provider = Proxies.of(

@@ -151,8 +151,7 @@ class PostgresOutboxTest extends ServerOutboxTest {
     /** A search for a predecessor of each row would take minutes. */
     @Test
     void aClaimIsFastInALongBacklogOfFewGroups() {
-        OutboxTable table = table(Duration.ofMinutes(1));
-        table.prepare(true);
+        OutboxTable table = preparedTable();
         jdbc.update("INSERT INTO raftqueue_outbox (id, queue, order_key, content_type, payload, options)"
                 + " SELECT n, 'orders', n % 2, 'text/plain', 'x', '{}' FROM generate_series(1, 200000) n");
         table.inTransaction(() -> {

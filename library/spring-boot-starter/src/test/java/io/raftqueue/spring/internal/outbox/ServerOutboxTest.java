@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.SendOptions;
-import io.raftqueue.codec.EncodedPayload;
 import io.raftqueue.spring.Applications.StarterOnly;
 import java.io.IOException;
 import java.sql.Connection;
@@ -31,7 +30,6 @@ import org.springframework.transaction.TransactionException;
 
 /** What the outbox must do on every database server, in addition to what it does on H2. */
 abstract class ServerOutboxTest extends OutboxTest {
-    static final EncodedPayload PAYLOAD = new EncodedPayload(new byte[] {'x'}, "text/plain");
 
     /** Returns a statement that takes 20 s. */
     abstract String sleep();
@@ -59,15 +57,10 @@ abstract class ServerOutboxTest extends OutboxTest {
         return connection;
     }
 
-    OutboxTable table(Duration idleTimeout) {
-        return new OutboxTable(dataSource, "raftqueue_outbox", idleTimeout);
-    }
-
     @Test
     void aFrozenRelayLosesItsRows() {
         OutboxTable frozen = table(Duration.ofSeconds(2));
-        OutboxTable other = table(Duration.ofMinutes(1));
-        other.prepare(true);
+        OutboxTable other = preparedTable();
         other.insert("orders", PAYLOAD, NONE.key("A-1"));
         var takenOver = new AtomicBoolean();
         assertThatThrownBy(() -> frozen.inTransaction(() -> {
@@ -149,8 +142,7 @@ abstract class ServerOutboxTest extends OutboxTest {
     @Test
     void aLockWaitTimeoutIsNoProblemOfTheTable() throws SQLException {
         dataSource.setConnectionInitSql(limitLockWaits());
-        OutboxTable table = table(Duration.ofMinutes(1));
-        table.prepare(true);
+        OutboxTable table = preparedTable();
         var monitor = new OutboxMonitor(table);
         try (Connection migration = lockedTable()) {
             assertThatThrownBy(monitor::check).isInstanceOf(DataAccessException.class);
@@ -161,8 +153,7 @@ abstract class ServerOutboxTest extends OutboxTest {
 
     @Test
     void aClaimDoesNotReadTheBacklogOfAnyQueue() {
-        OutboxTable table = table(Duration.ofMinutes(1));
-        table.prepare(true);
+        OutboxTable table = preparedTable();
         assertClaimsReadNoBacklog(table);
     }
 
@@ -250,8 +241,7 @@ abstract class ServerOutboxTest extends OutboxTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void sharedBatchesKeepEveryOrderBesideAReleasedStarter(boolean indexed) throws Exception {
-        OutboxTable table = table(Duration.ofMinutes(1));
-        table.prepare(true);
+        OutboxTable table = preparedTable();
         if (indexed) {
             jdbc.execute(table.dialect().addIndex(table.name(), OutboxIndex.TENANTS));
         }

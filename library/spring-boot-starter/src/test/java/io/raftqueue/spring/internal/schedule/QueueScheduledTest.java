@@ -101,10 +101,7 @@ class QueueScheduledTest {
     @Test
     void aJobSurvivesARestartOfItsContextAndEndsWithItsLastInstance() throws Exception {
         RaftNode node = applications.closeLater(RaftNode.temporary());
-        var application = applications.start(
-                List.of(Plain.class, StarterOnly.class),
-                beans -> beans.getBeanFactory().registerSingleton("node", node),
-                EVERY_SECOND);
+        var application = applications.startOn(node, Plain.class, EVERY_SECOND);
         Semaphore runs = application.getBean(Plain.class).runs;
         runs.acquire();
         application.stop();
