@@ -86,8 +86,8 @@ record Router(Routes routes, InFlightRequests inFlight, CsrfFilter csrfFilter, A
     }
 
     /**
-     * The listener then forgets the call with its body and its response, which no account covers any longer. If the next request
-     * is pipelined, Undertow keeps this exchange and its listeners until the next response.
+     * Ends the call when its exchange completes, and drops the reference to it, because no account covers its body and response
+     * any longer. If the next request is pipelined, Undertow keeps this exchange and its listeners until the next response.
      */
     private void releaseOnCompletion(HttpServerExchange exchange, Call call) {
         var open = new AtomicReference<>(call);
