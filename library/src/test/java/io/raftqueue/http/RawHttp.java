@@ -61,11 +61,6 @@ public final class RawHttp implements AutoCloseable {
     }
 
     /** Sends one request, such as {@code GET /path}, on a new connection. The body may be null. */
-    public static RawResponse once(String address, String request, String body) throws IOException {
-        return once(address, request, body, new String[0]);
-    }
-
-    /** The same with headers, such as {@code Accept: text/plain}. */
     public static RawResponse once(String address, String request, String body, String... headers) throws IOException {
         byte[] bytes = body == null ? null : body.getBytes(StandardCharsets.UTF_8);
         return once(address, request + " HTTP/1.1", List.of(headers), bytes);
