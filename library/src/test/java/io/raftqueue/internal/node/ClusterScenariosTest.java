@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.MembershipException;
+import io.raftqueue.NoLeaderException;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftNodeBuilder;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.RaftQueueException.Retry;
 import io.raftqueue.simulation.Threads;
+import java.io.ByteArrayOutputStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -153,6 +155,22 @@ class ClusterScenariosTest {
                             RaftQueueException.class, e -> assertThat(e.retry()).isEqualTo(Retry.NOT_APPLIED));
             assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofSeconds(9));
             await().until(() -> !cluster.node(leader).status().ready());
+        }
+    }
+
+    /** Without a leader, a member cannot know whether it has every acknowledged write. */
+    @Test
+    @Tag("gate")
+    void memberWithoutALeaderWritesNoBackup() throws Exception {
+        try (var cluster = ClusterFixture.started(directory, 2)) {
+            cluster.queue(1).send("before");
+            cluster.kill(1);
+            cluster.kill(2);
+            RaftNode alone = cluster.start(1, builder -> builder.timeout(Duration.ofMillis(300)));
+            var backup = new ByteArrayOutputStream();
+
+            assertThatThrownBy(() -> alone.backup(backup)).isInstanceOf(NoLeaderException.class);
+            assertThat(backup.size()).isZero();
         }
     }
 

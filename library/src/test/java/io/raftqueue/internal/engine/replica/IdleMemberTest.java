@@ -187,6 +187,18 @@ class IdleMemberTest {
     }
 
     @Test
+    void brokenConnectionsToTheLeaderStartAnElectionWithoutThatTimeout() {
+        SimulatedMember leader = startIdle(3);
+        List<SimulatedMember> followers = scenario.followers();
+        awaitHeartbeat();
+        scenario.nodes.crash(leader, false);
+        followers.forEach(follower -> follower.task(() -> follower.core.peerLost(leader.incarnation())));
+
+        assertThat(millisUntil(() -> scenario.leaderOrNull() != null))
+                .isLessThanOrEqualTo(ConsensusOptions.defaults().brokenLinkDelay().toMillis() + 2 * TICK_MILLIS);
+    }
+
+    @Test
     void leaderStepsDownAtItsQuorumTimeout() {
         SimulatedMember leader = startIdle(3);
         awaitHeartbeat();

@@ -19,7 +19,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Members restart with their data directories at different addresses. */
 @Timeout(180)
-@Tag("slow")
 class MovedMembersScenariosTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
@@ -27,6 +26,23 @@ class MovedMembersScenariosTest {
     Path directory;
 
     @Test
+    @Tag("deterministic")
+    void newHttpAddressAloneIsAnnounced() {
+        var scenario = new NodeScenario(3);
+        SimulatedMember moved = scenario.followers().get(0);
+        scenario.nodes.crash(moved, false);
+        moved.httpAddress = "moved:3000";
+        scenario.nodes.start(moved);
+
+        scenario.advance(5);
+
+        assertThat(scenario.nodes.members)
+                .map(member -> member.core.consensus.member(moved.incarnation()).httpAddress())
+                .containsOnly("moved:3000");
+    }
+
+    @Test
+    @Tag("slow")
     void allMembersMoveAndReconnectThroughNewMemberList() throws Exception {
         try (var before = ClusterFixture.started(directory, 3)) {
             before.queue(1).send("kept");
@@ -43,6 +59,7 @@ class MovedMembersScenariosTest {
 
     /** This happens, for example, when container addresses are reassigned. */
     @Test
+    @Tag("slow")
     void swappedAddressesSurviveLeaderFailure() throws Exception {
         try (var cluster = ClusterFixture.started(directory, 3)) {
             int leader = cluster.awaitLeader();
@@ -67,6 +84,7 @@ class MovedMembersScenariosTest {
     }
 
     @Test
+    @Tag("slow")
     void membersWithSwappedAddressesReconnectWithoutThird() throws Exception {
         try (var cluster = ClusterFixture.started(directory, 3)) {
             cluster.queue(1).send("kept");

@@ -23,7 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The entries in which members record how much heap they can spare for outcomes, and a waiter on a member that lags. */
+/** The entries in which members record how much heap they can spare for outcomes, and what ends a wait for one. */
 @Tag("deterministic")
 class OutcomeScenariosTest {
     private static final MessageBody JOB = new MessageBody(new byte[1], "", Map.of(), 0, null);
@@ -111,6 +111,18 @@ class OutcomeScenariosTest {
         apply(new Command.Take("q", 1));
         scenario.within(5, takenLater::isDone);
         assertThat(takenLater.join().get(0).kind()).isEqualTo(OutcomeKind.TAKEN);
+    }
+
+    @Test
+    void deletingAQueueEndsItsWaits() {
+        keepOutcomes(600_000);
+        apply(new Command.Send("q", JOB));
+        CompletableFuture<List<StoredOutcome>> waiting = await(leader, 1);
+        assertThat(waiting).isNotDone();
+
+        apply(new Command.DeleteQueue("q"));
+
+        assertThat(waiting).isCompletedWithValueMatching(outcomes -> !outcomes.get(0).kind().isPending());
     }
 
     private static CompletableFuture<List<StoredOutcome>> await(SimulatedMember at, long id) {

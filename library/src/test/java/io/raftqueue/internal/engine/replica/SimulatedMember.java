@@ -52,6 +52,7 @@ final class SimulatedMember extends NoOpEvents {
     final int slot;
     String name;
     String address;
+    String httpAddress = "";
     Begin begin;
     final ArrayDeque<Runnable> raftTasks = new ArrayDeque<>();
     final ArrayDeque<Runnable> diskTasks = new ArrayDeque<>();
@@ -251,7 +252,7 @@ final class SimulatedMember extends NoOpEvents {
                         directory.identity(),
                         "./" + name,
                         address,
-                        "",
+                        httpAddress,
                         LeaderSearch.begin(begin, directory.rejoinMarker()),
                         null,
                         directory::adoptCluster,
