@@ -38,7 +38,7 @@ class NodeDirectoryTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("gate")
     void readsMessagesInEveryState() throws Exception {
         try (RaftNode node = startNode();
                 RaftQueue<String> orders = node.queue("orders", String.class)) {

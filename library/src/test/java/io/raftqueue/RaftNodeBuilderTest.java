@@ -3,23 +3,29 @@ package io.raftqueue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.simulation.FreePorts;
+import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import javax.management.ObjectName;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Validation and error messages of the builders. */
+/** Validation and error messages of the builders, and the passing of their options. */
 class RaftNodeBuilderTest {
     @TempDir
     Path directory;
@@ -56,6 +62,69 @@ class RaftNodeBuilderTest {
                 .toList();
     }
 
+    /** The second call finds that the first has set the option of the same name in the builder of the node. */
+    @Test
+    void queueBuilderPassesEachOptionToItsNode() {
+        Map<String, Consumer<RaftQueueBuilder<String>>> calls = Map.ofEntries(
+                Map.entry("id|n1", b -> b.id("n1")),
+                Map.entry("the startup mode|bootstrap()", RaftQueueBuilder::bootstrap),
+                Map.entry("the startup mode|members(n1=a:1)", b -> b.members("n1=a:1")),
+                Map.entry("the startup mode|join(a:1)", b -> b.join("a:1")),
+                Map.entry("the startup mode|awaitJoin()", RaftQueueBuilder::awaitJoin),
+                Map.entry("voters|3", b -> b.voters(3)),
+                Map.entry("raftAddress|a:1", b -> b.raftAddress("a:1")),
+                Map.entry("bindAddress|a:1", b -> b.bindAddress("a:1")),
+                Map.entry("timeout|1s", b -> b.timeout(Duration.ofSeconds(1))),
+                Map.entry("maxMessageBytes|7", b -> b.maxMessageBytes(7)),
+                Map.entry("maxBatchBytes|7", b -> b.maxBatchBytes(7)),
+                Map.entry("maxHeapBytes|33554432", b -> b.maxHeapBytes(32 << 20)),
+                Map.entry("diskWatermarkBytes|7", b -> b.diskWatermarkBytes(7)),
+                Map.entry("transport|direct", b -> b.transport(Transport.DIRECT)),
+                Map.entry("the JGroups stack|", b -> b.jgroupsStack("stack.xml")),
+                Map.entry("jgroupsGroup|shop", b -> b.jgroupsGroup("shop")),
+                Map.entry("fsync|false", b -> b.fsync(false)),
+                Map.entry("tls|Tls.pem(certificates)", b -> b.tls(Tls.pem(Path.of("certificates")))));
+
+        assertThat(calls).allSatisfy((option, call) -> {
+            RaftQueueBuilder<String> builder = RaftQueue.builder(PayloadCodec.string());
+            call.accept(builder);
+            assertThatThrownBy(() -> call.accept(builder), option)
+                    .hasMessageStartingWith(option.replace("|", " was already set to "));
+        });
+    }
+
+    @Test
+    void optionsReachTheRunningNode() throws Exception {
+        var queuesChanged = new CompletableFuture<Void>();
+        try (RaftQueue<String> queue = RaftQueue.builder(PayloadCodec.string())
+                .id("configured")
+                .directory(directory)
+                .standalone()
+                .maxMessageBytes(100)
+                .maxBatchBytes(150)
+                .jmx(false)
+                .tracing(new Tracing(headers -> headers.put("traceparent", "trace"), headers -> () -> {}))
+                .listener(new NodeListener() {
+                    @Override
+                    public void queuesChanged() {
+                        queuesChanged.complete(null);
+                    }
+                })
+                .start()) {
+            String largest = "x".repeat(100);
+            queue.send(largest);
+
+            assertThatThrownBy(() -> queue.send(largest + "x")).isInstanceOf(MessageTooLargeException.class);
+            assertThatThrownBy(() -> queue.sendAll(List.of(largest, largest)))
+                    .isInstanceOf(MessageTooLargeException.class);
+            assertThat(queue.peek().headers()).containsEntry("traceparent", "trace");
+            assertThat(queuesChanged).succeedsWithin(Duration.ofMinutes(1));
+            assertThat(ManagementFactory.getPlatformMBeanServer()
+                            .queryNames(new ObjectName("io.raftqueue:node=configured,*"), null))
+                    .isEmpty();
+        }
+    }
+
     @Test
     void onlyOneBootstrapModeIsAllowed() {
         assertThatThrownBy(() -> builder().standalone().bootstrap())
@@ -71,6 +140,24 @@ class RaftNodeBuilderTest {
             assertThat(both.id("b").raftAddress("b:1").options().begin()).isEqualTo(new NodeOptions.Begin.Join("a:1"));
             assertThatThrownBy(both::bootstrap).isInstanceOf(IllegalStateException.class);
             assertThatThrownBy(() -> both.join("c:1")).isInstanceOf(IllegalStateException.class);
+        }
+    }
+
+    @Test
+    @Tag("gate")
+    void nodeWithBootstrapAndJoinMayBootstrapAfterItsSearch() {
+        String own = "127.0.0.1:" + FreePorts.one();
+        try (RaftNode node = builder()
+                .id("n1")
+                .raftAddress(own)
+                .bootstrap()
+                .join(own)
+                .jmx(false)
+                .start()) {
+            await().until(
+                            node::status,
+                            status -> status.ready()
+                                    || status.notReady().toString().contains("bootstraps a cluster if it finds none"));
         }
     }
 
@@ -107,6 +194,21 @@ class RaftNodeBuilderTest {
         assertThat(options.maxMessageBytes()).isEqualTo(1_048_576);
         assertThat(options.maxBatchBytes()).isEqualTo(16_777_216);
         assertThat(options.fsync()).isTrue();
+        assertThat(options.diskWatermarkBytes())
+                .as("the default, not 0, which turns the check off")
+                .isNegative();
+    }
+
+    @Test
+    void storageOptionsOverrideTheirDefaults() {
+        NodeOptions options = builder()
+                .standalone()
+                .fsync(false)
+                .diskWatermarkBytes(7)
+                .options()
+                .withListeners(List.of());
+        assertThat(options.fsync()).isFalse();
+        assertThat(options.diskWatermarkBytes()).isEqualTo(7);
     }
 
     @Test

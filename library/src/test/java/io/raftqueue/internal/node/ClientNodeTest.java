@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftqueue.MembershipException;
 import io.raftqueue.RaftNode;
+import io.raftqueue.RaftQueueClient;
+import io.raftqueue.Tracing;
+import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.model.spi.InternalNode;
 import java.io.OutputStream;
 import java.time.Duration;
@@ -14,7 +17,7 @@ import org.jgroups.raft.RaftHandle;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
-/** What the node of a client's queue answers to the calls that need a member. */
+/** What the node of a client's queue answers to the calls that need a member, and how it is configured. */
 class ClientNodeTest {
     private static final Duration WAIT = Duration.ofMinutes(1);
 
@@ -44,5 +47,17 @@ class ClientNodeTest {
                 .cause()
                 .isInstanceOf(MembershipException.class)
                 .hasMessageContaining("no member is called " + fixture.node.id());
+    }
+
+    @Test
+    void clientAddsTheTraceOfItsBuilder() {
+        try (RaftQueueClient client = RaftQueueClient.builder()
+                .to(fixture.serve().address())
+                .tracing(new Tracing(headers -> headers.put("traceparent", "trace"), headers -> () -> {}))
+                .open()) {
+            client.queue("orders", PayloadCodec.string()).send("a");
+        }
+
+        assertThat(fixture.queue().peek().headers()).containsEntry("traceparent", "trace");
     }
 }

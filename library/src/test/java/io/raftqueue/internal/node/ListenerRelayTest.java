@@ -5,10 +5,13 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.NodeListener;
 import io.raftqueue.internal.base.time.Clock;
+import io.raftqueue.internal.base.time.ManualClock;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
@@ -102,6 +105,32 @@ class ListenerRelayTest {
             await().until(() -> changes.get() == 2);
         } finally {
             release.countDown();
+            relay.close();
+        }
+    }
+
+    @Test
+    void fullQueueIsReportedOnceASecond() throws Exception {
+        var clock = new ManualClock();
+        var events = new LinkedBlockingQueue<String>();
+        NodeListener listener = new NodeListener() {
+            @Override
+            public void queueFull(String queue) {
+                events.add(queue);
+            }
+        };
+        var relay = new ListenerRelay(List.of(listener), Thread::new, clock, cause -> {});
+        try {
+            relay.queueFull("orders");
+            assertThat(events.poll(60, TimeUnit.SECONDS)).isEqualTo("orders");
+            clock.advance(Duration.ofMillis(999));
+            relay.queueFull("orders");
+            relay.queueFull("mails");
+            assertThat(events.poll(60, TimeUnit.SECONDS)).isEqualTo("mails");
+            clock.advance(Duration.ofMillis(1));
+            relay.queueFull("orders");
+            assertThat(events.poll(60, TimeUnit.SECONDS)).isEqualTo("orders");
+        } finally {
             relay.close();
         }
     }

@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.raftqueue.ClosedException;
 import io.raftqueue.CodecException;
 import io.raftqueue.Message;
+import io.raftqueue.MessageState;
 import io.raftqueue.MessageTooLargeException;
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.NodeListener;
@@ -16,6 +18,7 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.RaftQueueException.Retry;
 import io.raftqueue.SendOptions;
+import io.raftqueue.Subscription;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.EncodedPayload;
 import io.raftqueue.codec.PayloadCodec;
@@ -29,9 +32,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.ServiceConfigurationError;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -436,6 +441,54 @@ class ReplicatedQueueTest {
         shortTimeout.close();
         assertThatThrownBy(queue::poll).hasMessageContaining("this handle of queue orders is closed");
         assertThatThrownBy(() -> queue.withTimeout(Duration.ZERO)).isInstanceOf(IllegalArgumentException.class);
+    }
+
+    @Test
+    void linearizableReadsFailWithoutALeader() {
+        mode.assumeMember("a client retries until its timeout");
+        queue.send("a");
+        fixture.replica.leaderless(true);
+
+        assertEachThrows(
+                NoLeaderException.class,
+                queue::size,
+                queue::peek,
+                () -> queue.browse(1),
+                () -> queue.inspect(Set.of(MessageState.READY), 0, 1),
+                () -> queue.find(1),
+                () -> queue.find("name"),
+                queue::consumers,
+                queue::settings,
+                queue.deadLetters()::size,
+                () -> queue.deadLetters().browseMoved(1),
+                () -> queue.deadLetters().requeue(1, "edited"));
+    }
+
+    @Test
+    void closedHandleChangesNothingAlthoughItsNodeRuns() {
+        queue.close();
+
+        assertEachThrows(
+                ClosedException.class,
+                () -> queue.send("a"),
+                () -> queue.sendAll(List.of("a")),
+                () -> queue.cancel("name"),
+                () -> queue.cancel(1),
+                () -> queue.delete(1),
+                () -> queue.release(1),
+                queue::purge,
+                () -> queue.configure(settings -> settings.maxMessages(1)),
+                () -> queue.changeSettings(Map.of("maxMessages", "1")),
+                () -> queue.extendTimeToLive(Duration.ofHours(1)),
+                () -> queue.addSubscription(Subscription.of("other")),
+                () -> queue.removeSubscription("other"),
+                () -> queue.deadLetters().cancelRedrive(1));
+    }
+
+    private static void assertEachThrows(Class<? extends Exception> type, ThrowingCallable... calls) {
+        for (int i = 0; i < calls.length; i++) {
+            assertThatThrownBy(calls[i], "call %d", i + 1).isInstanceOf(type);
+        }
     }
 
     @Test

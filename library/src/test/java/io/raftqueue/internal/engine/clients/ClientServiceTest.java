@@ -69,7 +69,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a node checks before it serves a client, and in which order it serves writes and waits. */
 @Timeout(30)
@@ -127,6 +126,11 @@ class ClientServiceTest {
         }
 
         @Override
+        public CompletableFuture<Boolean> hasApplied(long session, long request) {
+            return CompletableFuture.completedFuture(isApplied(session, request));
+        }
+
+        @Override
         public CompletableFuture<Void> readBarrier(long deadlineNanos) {
             return hasLeader() ? CompletableFuture.completedFuture(null) : super.readBarrier(deadlineNanos);
         }
@@ -179,6 +183,11 @@ class ClientServiceTest {
 
     private static AwaitLease awaitLease(long session) {
         return new AwaitLease(session, 2, LEASE, 1_000);
+    }
+
+    private static ClientRequest awaitDemand() {
+        List<Demand> demands = List.of(Demand.toLease(1, LEASE, Demand.UNLIMITED));
+        return new ClientRequest.AwaitDemand(1, new ClientRequest.PollId(4, 2), 0, demands, List.of(), 3_600_000);
     }
 
     /** Each request about a queue, with the roles of which it needs one. */
@@ -272,7 +281,9 @@ class ClientServiceTest {
                 awaitLease(3),
                 new ClientRequest.GetRedrives("q"),
                 new ClientRequest.GetTenants("q", 9),
-                new ClientRequest.GetSubscribers("q"));
+                new ClientRequest.GetSubscribers("q"),
+                new ClientRequest.GetSources("q"),
+                awaitDemand());
     }
 
     @ParameterizedTest
@@ -313,6 +324,41 @@ class ClientServiceTest {
             assertThat(page.messages().messages().size()).isEqualTo(4_096);
             assertThat(page.bodies().size()).isBetween(1_000, 1_025);
         }
+    }
+
+    @Test
+    void administrativeCommandsAreAuditedWithTheirOutcome() {
+        var audit = new ArrayList<String>();
+        permissions = new ClientPermissions() {
+            @Override
+            public boolean allows(ClientRole role, String queue) {
+                return true;
+            }
+
+            @Override
+            public void audit(String action) {
+                audit.add(action);
+            }
+        };
+
+        call(at(0, 0, SEND, new Command.Purge("q"), new Command.Purge("missing")));
+
+        assertThat(audit).containsExactly("Purge q", "Purge missing failed");
+    }
+
+    @Test
+    void fetchesBeyondTheAllowanceOfARequestGetOneMessage() {
+        given(new Command.SendAll(
+                "q", Collections.nCopies(5, new MessageBody(new byte[1 << 20], "", Map.of(), 0, null))));
+        var take = new Command.Take("q", 10, CommandChecks.MAX_FETCH_BYTES);
+        submitted.clear();
+
+        call(at(0, 0, take, take, take));
+
+        assertThat(submitted)
+                .map(CommandChecks::maxFetchMessages)
+                .startsWith(10L)
+                .endsWith(1L);
     }
 
     @Test
@@ -453,10 +499,16 @@ class ClientServiceTest {
         assertThat(submitted).noneMatch(Lease.class::isInstance);
     }
 
+    static Stream<Arguments> waitsAndTheirEnds() {
+        return Stream.of(new AwaitLease(3, 2, LEASE, 3_600_000), awaitDemand())
+                .flatMap(request ->
+                        Stream.of("timeout", "disconnection", "lost leader").map(end -> Arguments.of(request, end)));
+    }
+
     @ParameterizedTest
-    @ValueSource(strings = {"timeout", "disconnection", "lost leader"})
-    void endedWaitLeasesNothing(String end) {
-        var wait = start(new AwaitLease(3, 2, LEASE, 3_600_000));
+    @MethodSource("waitsAndTheirEnds")
+    void endedWaitLeasesNothing(ClientRequest request, String end) {
+        var wait = start(request);
         switch (end) {
             case "timeout" -> clock.advance(ofSeconds(60));
             case "disconnection" -> disconnected.complete(null);
@@ -468,6 +520,7 @@ class ClientServiceTest {
 
         assertThat(wait).isDone();
         given(SEND);
+        clock.advance(ofMillis(1)); // a demand is served on the timer
         assertThat(submitted).containsExactly(SEND);
     }
 

@@ -1,0 +1,278 @@
+package io.raftqueue.internal.node;
+
+import static java.time.Duration.ofMillis;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.MemberStatus;
+import io.raftqueue.MembershipException;
+import io.raftqueue.NoLeaderException;
+import io.raftqueue.NodeFailedException;
+import io.raftqueue.NodeFigure;
+import io.raftqueue.NodeListener;
+import io.raftqueue.NodeOptions;
+import io.raftqueue.NodeStatus;
+import io.raftqueue.OutcomeUnknownException;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.Role;
+import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.base.heap.ConnectionUsage;
+import io.raftqueue.internal.base.heap.HeapBudget;
+import io.raftqueue.internal.base.time.ManualClock;
+import io.raftqueue.internal.member.MemberNode;
+import io.raftqueue.internal.model.command.Command;
+import io.raftqueue.internal.model.command.CommandCodec;
+import io.raftqueue.internal.model.command.QueueUsage;
+import io.raftqueue.internal.model.command.ReplicatedQueueStats;
+import io.raftqueue.internal.model.command.Result;
+import io.raftqueue.internal.model.command.TenantStats;
+import io.raftqueue.internal.model.protocol.ClientRequest;
+import io.raftqueue.internal.model.protocol.Demand;
+import io.raftqueue.internal.model.spi.NodeLoad;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** What a member passes to its replica, and what it makes of the replica's reports. */
+@Timeout(60)
+class MemberNodeTest {
+    private static final Duration HOUR = Duration.ofHours(1);
+    private static final QueueUsage USAGE = new QueueUsage(0, 0, 0, 100, 0, 0, 0, 0, 7_000, 0, 0, 0);
+    private static final List<TenantStats> TENANTS = List.of(new TenantStats("acme", 1, 0, 0, 0, 0, 0));
+
+    private final ManualClock clock = new ManualClock();
+    private final HeapBudget heap = new HeapBudget(64 << 20);
+    private final List<String> transfers = new CopyOnWriteArrayList<>();
+    private final List<Duration> timeouts = new CopyOnWriteArrayList<>();
+    private InMemoryReplica replica;
+
+    @AutoClose
+    private final MemberNode node = MemberNode.withBackend(SingleNodeFixture.options(100), clock, this::open);
+
+    private final RaftQueue<String> queue = node.queue("orders", PayloadCodec.string());
+
+    private InMemoryReplica open(NodeOptions options) {
+        replica = new InMemoryReplica(options, clock) {
+            @Override
+            public CompletableFuture<Result> submit(Command command, long deadlineNanos, Consumer<Result> late) {
+                timeouts.add(Duration.ofNanos(deadlineNanos - clock.nanoTime()));
+                return super.submit(command, deadlineNanos, late);
+            }
+
+            @Override
+            public void transferLeadership(String id) {
+                transfers.add(id);
+            }
+
+            @Override
+            public HeapBudget heap() {
+                return heap;
+            }
+
+            @Override
+            public QueueUsage usage(String name) {
+                return USAGE;
+            }
+
+            @Override
+            public boolean refusesSendsForDisk(String name) {
+                return name.equals("orders");
+            }
+
+            @Override
+            public boolean refusesLeases(ReplicatedQueueStats stats) {
+                return stats.name().equals("orders");
+            }
+
+            @Override
+            public CompletableFuture<List<TenantStats>> largestTenants(String name) {
+                return CompletableFuture.completedFuture(TENANTS);
+            }
+        };
+        return replica;
+    }
+
+    private void reportLeader(String leader) {
+        List<MemberStatus> members =
+                List.of(member("node02", true, true), member("new", false, true), member("down", true, false));
+        replica.status = new NodeStatus(
+                "node01",
+                "3f2a",
+                Role.LEADER,
+                leader,
+                "raft:1",
+                "http:2",
+                3,
+                5,
+                4,
+                6,
+                members,
+                List.of(),
+                Map.of(),
+                Map.of(),
+                Map.of(),
+                "an error",
+                false,
+                true);
+    }
+
+    private static MemberStatus member(String id, boolean voter, boolean reachable) {
+        return new MemberStatus(id, "", "", Role.FOLLOWER, voter, false, reachable, 0, null);
+    }
+
+    private static void assertFails(CompletableFuture<?> call, Class<? extends Exception> type, String text) {
+        assertThat(call).failsWithin(ofSeconds(30));
+        assertThatThrownBy(call::join).cause().isInstanceOf(type).hasMessageContaining(text);
+    }
+
+    @Test
+    void leadershipIsNotOfferedToAMemberThatCannotOrNeedNotTakeIt() {
+        reportLeader("node01");
+        assertFails(node.lead("other", HOUR), MembershipException.class, "no member is called other");
+        assertFails(node.lead("new", HOUR), MembershipException.class, "new is not a voter yet");
+        assertFails(node.lead("down", HOUR), MembershipException.class, "down is unreachable");
+        reportLeader(null);
+        assertFails(node.lead("node02", HOUR), NoLeaderException.class, "there is no leader");
+        reportLeader("node02");
+        node.lead("node02", HOUR).join();
+
+        assertThat(transfers).isEmpty();
+    }
+
+    @Test
+    void leadershipTransferIsRepeatedUntilItsDeadline() {
+        reportLeader("node01");
+        CompletableFuture<Void> transfer = node.lead("node02", ofMillis(40));
+
+        clock.advanceToDeadlineIn(ofMillis(20));
+        await().until(() -> transfers.size() == 2);
+        clock.advanceToDeadlineIn(ofMillis(20));
+
+        assertFails(transfer, OutcomeUnknownException.class, "did not become the leader in time");
+        assertThat(transfers).containsExactly("node02", "node02");
+    }
+
+    @Test
+    void leadershipTransferEndsWhenAnotherMemberIsElectedOrTheNodeCloses() {
+        reportLeader("node01");
+        CompletableFuture<Void> overtaken = node.lead("node02", HOUR);
+        reportLeader("down");
+        clock.advance(ofMillis(20));
+        assertFails(overtaken, MembershipException.class, "down was elected in the meantime");
+
+        reportLeader("node01");
+        CompletableFuture<Void> interrupted = node.lead("node02", HOUR);
+        node.close();
+        assertFails(interrupted, OutcomeUnknownException.class, "node node01 is closing");
+    }
+
+    @Test
+    void eachWriteHasTheTimeoutOfItsNodeItsHandleOrItsCall() {
+        queue.send("a");
+        node.sendAtomically(sends -> sends.send(queue, "b"));
+        queue.withTimeout(ofSeconds(6)).send("c");
+        queue.withTimeout(ofSeconds(7)).changeSettings(Map.of("maxMessages", "9"));
+        node.configureQueue("orders", settings -> settings.maxMessages(8), ofSeconds(8))
+                .join();
+        node.deleteQueue("orders", ofSeconds(9)).join();
+
+        assertThat(timeouts).map(Duration::toSeconds).containsExactly(5L, 5L, 6L, 7L, 8L, 9L);
+    }
+
+    @Test
+    void usageAndRefusalsAreThoseOfTheReplica() {
+        queue.send("a");
+
+        assertThat(node.load().of("orders")).isEqualTo(new NodeLoad.OfQueue(USAGE.heap(), 7_000, 0, true));
+        assertThat(node.load().usage("orders")).isEqualTo(USAGE);
+        assertThat(node.queueStats("orders").leasesRefused()).isTrue();
+        assertThat(node.largestTenants("orders")).isCompletedWithValue(TENANTS);
+    }
+
+    @Test
+    void statusAddsUpTheHttpServersThatStillReport() {
+        reportLeader("node02");
+        node.load().report("stopped", new ConnectionUsage(10, 200, 3, 40, 0, 0, 0, Map.of()));
+        clock.advance(ofSeconds(10));
+        node.load().report("running", new ConnectionUsage(20, 400, 5, 60, 0, 0, 0, Map.of()));
+
+        assertThat(node.status().figures())
+                .containsEntry(NodeFigure.HTTP_CONNECTIONS.key(), 30.0)
+                .containsEntry(NodeFigure.HTTP_CONNECTIONS_LIMIT.key(), 600.0)
+                .containsEntry(NodeFigure.HTTP_WAITS.key(), 8.0)
+                .containsEntry(NodeFigure.HTTP_WAITS_LIMIT.key(), 100.0);
+        assertThat(node.status())
+                .usingRecursiveComparison()
+                .ignoringFields("figures")
+                .isEqualTo(replica.status);
+        clock.advance(ofSeconds(1));
+        assertThat(node.status().figures()).containsEntry(NodeFigure.HTTP_CONNECTIONS.key(), 20.0);
+    }
+
+    @Test
+    void listenerGetsEventsUntilItIsRemovedAndLeavesNoThread() {
+        var threads = new CopyOnWriteArrayList<Thread>();
+        var events = new CopyOnWriteArrayList<String>();
+        NodeListener listener = new NodeListener() {
+            @Override
+            public void roleChanged(Role from, Role to, long term) {
+                threads.add(Thread.currentThread());
+                events.add(from + " " + to + " " + term);
+            }
+        };
+        node.addListener(listener);
+        replica.listener().roleChanged(Role.CANDIDATE, Role.LEADER, 1);
+        await().until(() -> events.size() == 1);
+
+        node.removeListener(listener);
+        replica.listener().roleChanged(Role.LEADER, Role.FOLLOWER, 2);
+        node.addListener(listener);
+        replica.listener().roleChanged(Role.FOLLOWER, Role.CANDIDATE, 3);
+
+        await().until(() -> events.size() > 1);
+        assertThat(events).containsExactly("CANDIDATE LEADER 1", "FOLLOWER CANDIDATE 3");
+        node.close();
+        await().until(() -> threads.stream().noneMatch(Thread::isAlive));
+    }
+
+    @Test
+    void failureOfTheReplicaEndsTheWaitsForOutcomes() {
+        queue.changeSettings(Map.of("keepOutcomes", "1h"));
+        var outcome = queue.outcomeAsync(queue.send("job"), HOUR);
+        await().until(() -> replica.outcomeWaits.get() == 1);
+
+        replica.fail(new IOException("Input/output error"));
+
+        assertFails(outcome, NodeFailedException.class, "Input/output error");
+    }
+
+    /** The budget belongs to the process, which may start another node. */
+    @Test
+    void waitOfAClientCountsAsAConsumerAndHoldsHeapOnlyUntilTheNodeCloses() {
+        long free = heap.free();
+        var demand = new Demand(1, new ClientRequest.Watch("orders", true), null, Demand.UNLIMITED);
+        var poll =
+                new ClientRequest.AwaitDemand(1, new ClientRequest.PollId(4, 2), 0, List.of(demand), List.of(), 60_000);
+        var unused = node.clientService()
+                .respond(
+                        new ClientRequest.Envelope(ClientRequest.VERSION, null, poll),
+                        CommandCodec.LEVEL,
+                        (role, name) -> true,
+                        new CompletableFuture<>());
+        assertThat(node.load().of("orders").waitingConsumers()).isEqualTo(1);
+        assertThat(heap.free()).isLessThan(free);
+
+        node.close();
+
+        assertThat(heap.free()).isEqualTo(free);
+    }
+}
