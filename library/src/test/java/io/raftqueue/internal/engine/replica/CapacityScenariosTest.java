@@ -7,6 +7,7 @@ import static io.raftqueue.internal.engine.queue.TestCommands.nackOf;
 import static io.raftqueue.internal.engine.queue.TestCommands.rejectionOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
 
 import io.raftqueue.ErrorCause;
 import io.raftqueue.ErrorCode;
@@ -16,6 +17,7 @@ import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.OverloadedException;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.StorageFullException;
+import io.raftqueue.internal.base.heap.HeapBudget;
 import io.raftqueue.internal.base.text.ReservedHeaders;
 import io.raftqueue.internal.base.text.Shortage;
 import io.raftqueue.internal.engine.net.PeerMessage;
@@ -28,12 +30,16 @@ import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.DeliveryCommand;
 import io.raftqueue.internal.model.command.DeliveryCommand.Delivery;
 import io.raftqueue.internal.model.command.MessageBody;
+import io.raftqueue.internal.model.command.RedriveProgress;
+import io.raftqueue.internal.model.command.ReplicatedQueueStats;
 import io.raftqueue.internal.model.command.Result;
 import io.raftqueue.internal.model.command.SendingCommand;
 import io.raftqueue.internal.model.command.SendingCommand.OutgoingMessage;
 import io.raftqueue.internal.model.command.SendingCommand.SendEach;
 import io.raftqueue.internal.model.command.Setting;
+import io.raftqueue.internal.model.command.StartRedrive;
 import io.raftqueue.internal.model.command.StoreProgress;
+import io.raftqueue.internal.model.command.TenantStats;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -156,6 +162,8 @@ class CapacityScenariosTest {
         });
 
         assertThat(refusal.errorCause()).isEqualTo(ErrorCause.of(ErrorCode.QUEUE_DISK_FULL, "q"));
+        assertThat(new ReplicaFacade(scenario.leader().core).refusesSendsForDisk("q"))
+                .isTrue();
 
         assertThat(scenario.leader().core.state().stats("q").bytes()).isZero();
         assertThat(scenario.leader().core.capacity.usages.of("q").disk()).isGreaterThan(SPACE * 3 / 4);
@@ -243,10 +251,134 @@ class CapacityScenariosTest {
         assertThat(fill(() -> new Command.Send("q", body(50_000, "large", null)))
                         .errorCause())
                 .isEqualTo(ErrorCause.of(ErrorCode.TENANT_DISK_FULL, "q", "large"));
+        assertThat(new ReplicaFacade(scenario.leader().core).tenants("q", 2))
+                .extracting(TenantStats::name, TenantStats::limits)
+                .containsExactlyInAnyOrder(tuple("large", TenantStats.AT_DISK_LIMIT), tuple("small", 0));
 
         scenario.advance(2);
         assertThat(refusal(new Command.Send("q", body(1_000, "small", null)))).isNull();
         assertEveryMemberNames("tenant large of queue q takes");
+    }
+
+    @Test
+    void tenantThatIsRefusedForTheHeapIsListedAndNamed() {
+        restart(scenario.followers().get(0), SMALL_HEAP);
+        sendSmall("q", 1, "small");
+
+        fill(() -> keyed(50, "large"));
+
+        assertThat(new ReplicaFacade(scenario.leader().core).tenants("q", 2))
+                .extracting(TenantStats::name, TenantStats::limits)
+                .containsExactlyInAnyOrder(tuple("large", TenantStats.AT_HEAP_LIMIT), tuple("small", 0));
+        scenario.advance(1);
+        assertEveryMemberNames("tenant large of queue q takes");
+    }
+
+    @Test
+    void leasesAreShortenedAndThenRefusedInAFullHeap() {
+        var replica = new ReplicaFacade(scenario.leader().core);
+        var lease = new DeliveryCommand.Lease("q", 1_000, 0, 600_000, 7);
+        sendSmall("q", 3_000, null);
+        apply(lease);
+        assertThat(replica.refusesLeases("q")).isFalse();
+
+        restart(scenario.followers().get(0), SMALL_HEAP / 3);
+        assertThat(((Result.Leased) apply(lease)).count()).isBetween(1, 999);
+
+        restart(scenario.followers().get(0), SMALL_HEAP / 10);
+        assertThat(refusal(lease)).isInstanceOf(OverloadedException.class);
+        assertThat(replica.refusesLeases("q")).isTrue();
+    }
+
+    @Test
+    void indexOfTheLogCountsTowardTheHeapUntilTheNodeCloses() {
+        ReplicaCore core = scenario.leader().core;
+        HeapBudget budget = core.env.heap();
+        sendSmall("q", 1, null);
+        scenario.advance(1);
+        assertThat(core.capacity.heap.used())
+                .isGreaterThanOrEqualTo(core.state().heapUsage().total() + core.log.indexBytes());
+
+        new ReplicaFacade(core).releaseHeap();
+
+        assertThat(budget.free()).isEqualTo(budget.limits().budget());
+    }
+
+    @Test
+    void redriveWaitsForHeapIfItsTargetTracksEveryMessage() {
+        moveADeadLetter();
+        apply(new Command.Configure("q", Map.of(Setting.TIME_TO_LIVE, 600_000L, Setting.KEEP_EXPIRED, 1L)));
+        restart(scenario.followers().get(0), SMALL_HEAP);
+        fill(() -> keyed(50));
+        assertThat(new ReplicaFacade(scenario.leader().core).refusesSends("q")).isTrue();
+
+        apply(redrive());
+
+        awaitRedrive(RedriveProgress.State.HEAP_FULL);
+        restart(scenario.followers().get(0), 10 * SMALL_HEAP);
+        awaitRedrive(RedriveProgress.State.COMPLETED);
+    }
+
+    /** Both write bodies again, and neither passes admission. */
+    @Test
+    void redrivesAndMovesOfDeadLettersWaitForTheDisksOfAMajority() {
+        useSmallDisks();
+        moveADeadLetter();
+        sendSmall("q", 1, null);
+        scenario.followers().forEach(member -> member.disk.capacity(WATERMARK));
+        scenario.advance(2);
+
+        apply(redrive());
+        rejectNext();
+
+        awaitRedrive(RedriveProgress.State.DISK_FULL);
+        scenario.advance(1);
+        assertThat(stats("q").deliveries().dead()).isOne();
+        scenario.followers().forEach(member -> member.disk.capacity(10L * WATERMARK));
+        awaitRedrive(RedriveProgress.State.COMPLETED);
+        scenario.within(5, () -> stats("q").deliveries().dead() == 0);
+    }
+
+    private void moveADeadLetter() {
+        apply(new Command.Configure("dead", 0, 0));
+        apply(deadLetterQueue("q", "dead"));
+        sendSmall("q", 1, null);
+        rejectNext();
+        scenario.within(5, () -> stats("dead").depth() == 1);
+    }
+
+    private void rejectNext() {
+        apply(rejectionOf("q", (Result.Leased) apply(new DeliveryCommand.Lease("q", 1, 0, 0, 7))));
+    }
+
+    private static Command redrive() {
+        return new StartRedrive("q", false, "dead", true, List.of("q"), List.of(), null, 0, 1);
+    }
+
+    private void awaitRedrive(RedriveProgress.State state) {
+        scenario.within(5, () -> stats("q").redrives().get(0).state() == state);
+    }
+
+    private ReplicatedQueueStats stats(String queue) {
+        return scenario.leader().core.state().stats(queue);
+    }
+
+    @Test
+    void sendsInFlightCountTowardTheHeap() {
+        restart(scenario.followers().get(0), SMALL_HEAP);
+        var first = submit(scenario.leader(), keyed(900));
+
+        assertThat(refusal(keyed(900))).isInstanceOf(OverloadedException.class);
+        assertThat(scenario.awaitResult(first)).isInstanceOf(Result.SentEach.class);
+    }
+
+    @Test
+    void smallDisksOfTheFollowersLimitTheShareOfAQueueOnTheLeader() {
+        useSmallDisks();
+        scenario.leader().disk.capacity(100L * SPACE);
+        scenario.advance(2);
+
+        assertThat(refusal(new Command.Send("q", body(SPACE / 100 * 98)))).isInstanceOf(StorageFullException.class);
     }
 
     @Test
@@ -548,9 +680,13 @@ class CapacityScenariosTest {
     }
 
     private SendEach keyed(int count) {
+        return keyed(count, null);
+    }
+
+    private SendEach keyed(int count, String tenant) {
         return new SendEach(
                 "q",
-                Stream.generate(() -> new OutgoingMessage(body(8, null, "k" + number), -1, -1))
+                Stream.generate(() -> new OutgoingMessage(body(8, tenant, "k" + number), -1, -1))
                         .limit(count)
                         .toList());
     }

@@ -8,6 +8,7 @@ import io.raftqueue.internal.engine.consensus.Configuration;
 import io.raftqueue.internal.engine.consensus.Member;
 import io.raftqueue.internal.engine.consensus.RaftRole;
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
+import io.raftqueue.internal.engine.net.PeerMessage.Envelope;
 import io.raftqueue.internal.engine.net.PeerMessage.Forward;
 import io.raftqueue.internal.engine.net.PeerMessage.ForwardRejected;
 import io.raftqueue.internal.model.command.Command;
@@ -169,15 +170,19 @@ class ForwardedBatchesTest {
     @Test
     void malformedOrForeignBatchIsRejected() {
         byte[] batch = CommandCodec.encode(new CommandBatch(A, 1, 2, List.of(new Command.Purge("q"))));
-        ForwardedBatches.check(A, new Forward(1, 2, batch));
+        validate(A, new Forward(1, 2, batch));
         Map<String, Runnable> invalid = Map.of(
-                "another's", () -> ForwardedBatches.check(B, new Forward(1, 2, batch)),
-                "of another epoch", () -> ForwardedBatches.check(A, new Forward(2, 2, batch)),
-                "of another number", () -> ForwardedBatches.check(A, new Forward(1, 3, batch)),
-                "cut short", () -> ForwardedBatches.check(A, new Forward(1, 2, Arrays.copyOf(batch, batch.length - 1))),
-                "noise", () -> ForwardedBatches.check(A, new Forward(1, 2, new byte[] {1, 2, 3})));
+                "another's", () -> validate(B, new Forward(1, 2, batch)),
+                "of another epoch", () -> validate(A, new Forward(2, 2, batch)),
+                "of another number", () -> validate(A, new Forward(1, 3, batch)),
+                "cut short", () -> validate(A, new Forward(1, 2, Arrays.copyOf(batch, batch.length - 1))),
+                "noise", () -> validate(A, new Forward(1, 2, new byte[] {1, 2, 3})));
         invalid.forEach((description, check) ->
                 assertThatThrownBy(check::run).as(description).isInstanceOf(IllegalArgumentException.class));
+    }
+
+    private void validate(UUID sender, Forward batch) {
+        core.validate(new Envelope(IsolatedCore.CLUSTER, sender, name(sender), "", IsolatedCore.SELF, batch));
     }
 
     @Test

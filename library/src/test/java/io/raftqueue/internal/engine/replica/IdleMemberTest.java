@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.replica;
 
+import static io.raftqueue.internal.engine.queue.TestCommands.rejectionOf;
 import static io.raftqueue.internal.engine.queue.TestCommands.sendCopies;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -11,8 +12,10 @@ import io.raftqueue.internal.engine.replica.runtime.ReplicasFixture;
 import io.raftqueue.internal.engine.replica.status.PublishedStatus;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.DeliveryCommand;
+import io.raftqueue.internal.model.command.Result;
 import io.raftqueue.internal.model.command.SendingCommand;
 import io.raftqueue.internal.model.command.Setting;
+import io.raftqueue.internal.model.command.StartRedrive;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -154,6 +157,18 @@ class IdleMemberTest {
     }
 
     @Test
+    void redriveKeepsItsRate() {
+        SimulatedMember node = startIdle(1);
+        send(node, 3, -1);
+        run(node, rejectionOf(QUEUE, (Result.Leased) scenario.apply(new DeliveryCommand.Lease(QUEUE, 3, 0, 0, 7))));
+
+        run(node, new StartRedrive(QUEUE, true, null, true, List.of(QUEUE), List.of(), null, 1, 1));
+
+        assertThat(millisUntil(() -> node.core.stateWatcher.of(QUEUE).depth() == 3))
+                .isBetween(3_000L, 3_100L);
+    }
+
+    @Test
     void soleMemberNoticesThatItsDiskIsNearlyFull() {
         var nodes = new SimulatedNodes(1);
         nodes.logOptions = nodes.logOptions.withWatermark(1 << 20, 0.1);
@@ -195,7 +210,21 @@ class IdleMemberTest {
         followers.forEach(follower -> follower.task(() -> follower.core.peerLost(leader.incarnation())));
 
         assertThat(millisUntil(() -> scenario.leaderOrNull() != null))
-                .isLessThanOrEqualTo(ConsensusOptions.defaults().brokenLinkDelay().toMillis() + 2 * TICK_MILLIS);
+                .isLessThanOrEqualTo(
+                        ConsensusOptions.defaults().brokenLinkDelay().toMillis() + 2 * TICK_MILLIS);
+    }
+
+    @Test
+    void batchInFlightIsSentToTheNextLeaderWithoutATimeout() {
+        SimulatedMember leader = startIdle(3);
+        List<SimulatedMember> followers = scenario.followers();
+        scenario.nodes.crash(leader, false);
+        var send = scenario.send(followers.get(0), 1, 30);
+        scenario.step();
+        followers.forEach(follower -> follower.task(() -> follower.core.peerLost(leader.incarnation())));
+        scenario.awaitLeader();
+
+        assertThat(millisUntil(send::isDone)).isLessThanOrEqualTo(TICK_MILLIS);
     }
 
     @Test

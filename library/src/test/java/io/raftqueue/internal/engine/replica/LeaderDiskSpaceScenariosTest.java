@@ -3,6 +3,7 @@ package io.raftqueue.internal.engine.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.StorageFullException;
+import io.raftqueue.internal.model.command.ClientCommand;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.Result;
 import java.time.Duration;
@@ -65,6 +66,10 @@ class LeaderDiskSpaceScenariosTest {
                 .withThrowableThat()
                 .withCauseInstanceOf(StorageFullException.class)
                 .withMessageContaining("the disk of this node is full");
+        var replica = new ReplicaFacade(full.core);
+        replica.publishStatus(full.now(), true);
+        assertThat(replica.rejection(true)).as("of writes").isInstanceOf(StorageFullException.class);
+        assertThat(replica.rejection(false)).as("of reads").isNull();
         full.disk.capacity(Long.MAX_VALUE / 4);
         CompletableFuture<Void> later = new CompletableFuture<>();
         scenario.within(10, () -> !full.core.consensus.isDiskFull());
@@ -85,13 +90,31 @@ class LeaderDiskSpaceScenariosTest {
         leader.disk.capacity(leader.disk.totalBytes() - leader.disk.usableBytes() + (300 << 10));
         Result.Taken taken = sendAndTake(leader);
         Result.Taken read = sendAndTake(leader);
-        leader.core.snapshots.unread.release(read);
+        new ReplicaFacade(leader.core).releaseBodies(read);
         for (int second = 0; second < 4; second++) {
             sendAndTake(leader);
             scenario.advance(1);
         }
         assertThat(leader.core.log.body(taken.bodyQueue(), taken.firstBody())).isNotNull();
         assertThat(leader.core.log.body(read.bodyQueue(), read.firstBody())).isNull();
+    }
+
+    /** A client whose response was lost may repeat its take on any member. */
+    @Test
+    void bodyThatAClientTookThroughAnotherMemberIsRetainedOnFullDisk() {
+        SimulatedMember leader = scenario.leader();
+        leader.disk.capacity(leader.disk.totalBytes() - leader.disk.usableBytes() + (300 << 10));
+        SimulatedMember other = scenario.followers().get(0);
+        scenario.awaitResult(scenario.send(other, 2_000, 20));
+        var take = new ClientCommand(1, 1, 0, new Command.Take(NodeScenario.QUEUE, 1));
+        var taken = (Result.Taken) scenario.apply(other, take, 20);
+
+        for (int second = 0; second < 4; second++) {
+            sendAndTake(other);
+            scenario.advance(1);
+        }
+
+        assertThat(leader.core.log.body(taken.bodyQueue(), taken.firstBody())).isNotNull();
     }
 
     /** The member may learn of its take only from a snapshot, which must then include the body. */

@@ -2,11 +2,17 @@ package io.raftqueue.internal.engine.replica;
 
 import static io.raftqueue.internal.engine.replica.NodeScenario.QUEUE;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftqueue.OverloadedException;
+import io.raftqueue.internal.base.wire.MalformedBytesException;
+import io.raftqueue.internal.engine.consensus.RaftMessage.ReadResponse;
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk.Fault;
+import io.raftqueue.internal.engine.net.PeerMessage.Admin;
 import io.raftqueue.internal.engine.net.PeerMessage.BodyRequest;
 import io.raftqueue.internal.engine.net.PeerMessage.BodyResponse;
+import io.raftqueue.internal.engine.net.PeerMessage.Consensus;
+import io.raftqueue.internal.engine.net.PeerMessage.Envelope;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.DeliveryCommand;
 import io.raftqueue.internal.model.command.MessageBody;
@@ -118,6 +124,27 @@ class RepairScenariosTest {
         assertThat(((Result.Leased) scenario.awaitResult(lease)).firstId()).isOne();
         assertHeals(follower);
         scenario.within(10, () -> !leader.core.membership.damage().isVoterDamagedBesides(leader.incarnation()));
+    }
+
+    @Test
+    void removalFailsATakeThatWaitsForTheRepairAndAReadThatWaitsForTheLeader() {
+        startFilled(3);
+        scenario.network = (to, message) -> !(message instanceof BodyResponse
+                || (message instanceof Consensus c && c.envelope().message() instanceof ReadResponse));
+        flip(follower, 1);
+        awaitDamage(follower);
+        CompletableFuture<Result> take = scenario.submit(follower, new Command.Take(QUEUE, 1), 600);
+        var read = new CompletableFuture<Void>();
+        follower.read(read, Duration.ofMinutes(10).toNanos());
+
+        var unused = scenario.awaitChange(leader, Admin.Kind.REMOVE, follower, 10);
+        scenario.advance(3);
+
+        assertThat(List.of(take, read))
+                .allSatisfy(call -> assertThat(call)
+                        .failsWithin(Duration.ZERO)
+                        .withThrowableThat()
+                        .withMessageContaining("was removed from its cluster"));
     }
 
     @Test
@@ -243,6 +270,17 @@ class RepairScenariosTest {
         assertThat(leader.core.log.body(taken.bodyQueue(), 2)).isNotNull();
         scenario.nodes.run(leader, () -> leader.core.log.body(taken.bodyQueue(), 3));
         assertThat(scenario.nodes.stops).singleElement().asString().contains("is damaged");
+    }
+
+    /** On the Raft thread, they would stop the member. */
+    @Test
+    void malformedRequestsAndResponsesAreRejectedOnArrival() {
+        start(1);
+        assertThat(List.of(new BodyRequest(1, new byte[1]), new BodyResponse(1, new byte[1])))
+                .map(message ->
+                        new Envelope(IsolatedCore.CLUSTER, IsolatedCore.THIRD, "", "", leader.incarnation(), message))
+                .allSatisfy(envelope -> assertThatThrownBy(() -> leader.core.validate(envelope))
+                        .isInstanceOf(MalformedBytesException.class));
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.raftqueue.internal.engine.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.engine.consensus.RaftMessage;
+import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
 import io.raftqueue.internal.engine.net.PeerMessage;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.Result;
@@ -51,6 +52,21 @@ class RestoreMarkerScenariosTest {
 
         assertThat(send()).isEqualTo(before + 1);
         scenario.within(10, () -> !late.disk.list().contains("restored"));
+    }
+
+    @Test
+    void followerThatWasRestoredWithoutTheMarkerIsToldWhatItLacks() {
+        SimulatedMember follower = scenario.followers().get(0);
+        SimulatedDisk copy = follower.disk.killed();
+        send();
+        scenario.nodes.crash(follower, false);
+        follower.disk = copy;
+        scenario.nodes.start(follower);
+
+        send();
+        scenario.advance(5);
+
+        assertThat(follower.core.membership.joinProblem()).asString().contains("was restored from an older copy");
     }
 
     /** A former candidate may receive the notice after another member has become leader and recorded the restore. */

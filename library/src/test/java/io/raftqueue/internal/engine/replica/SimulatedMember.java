@@ -68,6 +68,9 @@ final class SimulatedMember extends NoOpEvents {
     /** Called with the name of each queue that received messages. */
     Consumer<String> arrivals = queue -> {};
 
+    /** How often the core has reported a change of the queues. */
+    int queueChanges;
+
     /** Called with the time at the end of each batch. */
     LongConsumer afterBatch = now -> {};
 
@@ -476,6 +479,11 @@ final class SimulatedMember extends NoOpEvents {
         if (!nodes.sessions) {
             raftTasks.add(() -> core.session.onFenced(core.session.epoch(), now()));
         }
+    }
+
+    @Override
+    public void queuesChanged() {
+        queueChanges++;
     }
 
     @Override

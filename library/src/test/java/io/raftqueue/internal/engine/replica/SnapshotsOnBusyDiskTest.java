@@ -1,17 +1,23 @@
 package io.raftqueue.internal.engine.replica;
 
 import static io.raftqueue.internal.engine.queue.TestCommands.sendCopies;
+import static io.raftqueue.internal.engine.queue.TestCommands.timedSend;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.StorageFullException;
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
+import io.raftqueue.internal.engine.replica.runtime.ReplicasFixture;
 import io.raftqueue.internal.engine.replica.status.PublishedStatus;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.MessageBody;
+import io.raftqueue.internal.model.command.Result;
 import io.raftqueue.internal.model.command.SendingCommand;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -48,6 +54,53 @@ class SnapshotsOnBusyDiskTest {
         assertThat(node.core.stateWatcher.of("default").depth()).isEqualTo(4);
     }
 
+    /** Only a snapshot moves the locations of new messages from the heap to the disk. */
+    @Test
+    void memberStopsApplyingOnlyWhileASlowSnapshotWouldExhaustItsHeap() {
+        SimulatedMember node = restartWithSmallHeap();
+        send(node, "default", 1);
+        var unused = node.core.snapshots.take();
+        Runnable writing = node.diskTasks.removeLast();
+
+        var body = new MessageBody(new byte[1], "", Map.of(), 0, null);
+        var interleaved = IntStream.range(0, 100)
+                .mapToObj(i -> new SendingCommand.TargetedSend("q" + i % 4, body))
+                .toList();
+        for (int i = 0; i < 100 && node.core.log.unstoredIndexBytes() <= node.heapBytes / 16; i++) {
+            scenario.apply(new SendingCommand.SendMany("q0", interleaved));
+        }
+        CompletableFuture<Result> send = scenario.send(node, 1, 60);
+        scenario.advance(1);
+        assertThat(send).isNotDone();
+
+        writing.run();
+        assertThat(scenario.awaitResult(send)).isInstanceOf(Result.Sent.class);
+    }
+
+    /** Each page of the state that changes after a snapshot has begun is copied, and counts until that snapshot ends. */
+    @Test
+    void copiesForEarlierSnapshotsDoNotExhaustTheHeap() {
+        SimulatedMember node = restartWithSmallHeap();
+        scenario.apply(sendCopies(
+                "default", 300, new SendingCommand.OutgoingMessage(ReplicasFixture.body("a"), 1_000_000, -1)));
+
+        for (int i = 0; i < 100; i++) {
+            scenario.within(10, node.core.snapshots.take()::isDone);
+            scenario.apply(timedSend("default", 1_000_000, -1));
+        }
+
+        assertThat(node.core.stateWatcher.of("default").deliveries().delayed()).isEqualTo(400);
+    }
+
+    private SimulatedMember restartWithSmallHeap() {
+        SimulatedMember node = scenario.leader();
+        node.crash(false);
+        node.heapBytes = 200_000;
+        node.start();
+        scenario.awaitLeader();
+        return node;
+    }
+
     /** Hashing a million delayed messages takes a third of a second. */
     @Test
     void largeStateIsHashedOnEncodingThread() {
@@ -74,9 +127,13 @@ class SnapshotsOnBusyDiskTest {
             node.disk.rejectFilesWithPrefix("snapshot-");
             for (int i = 0; i < 5; i++) {
                 send(node, "default", 1);
-                CompletableFuture<Void> failed = node.core.snapshots.take();
+                var failed = new CompletableFuture<Void>();
+                new ReplicaFacade(node.core).snapshot(failed);
                 scenario.within(10, failed::isDone);
-                assertThat(failed).isCompletedExceptionally();
+                assertThat(failed)
+                        .failsWithin(Duration.ZERO)
+                        .withThrowableThat()
+                        .withCauseInstanceOf(StorageFullException.class);
             }
             assertThat(lines.drain())
                     .singleElement()

@@ -1,9 +1,12 @@
 package io.raftqueue.internal.engine.replica;
 
+import static io.raftqueue.internal.model.command.Subscriptions.subscribe;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.internal.base.heap.MemoryLimits;
 import io.raftqueue.internal.engine.queue.BatchResult;
 import io.raftqueue.internal.engine.queue.QueueState;
+import io.raftqueue.internal.model.command.ClientCommand;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.CommandBatch;
 import io.raftqueue.internal.model.command.CommandCodec;
@@ -12,18 +15,22 @@ import io.raftqueue.internal.model.command.MessageBody;
 import io.raftqueue.internal.model.command.ReplicatedQueueStats;
 import io.raftqueue.internal.model.command.Result;
 import io.raftqueue.internal.model.command.SendingCommand;
+import io.raftqueue.internal.model.command.Setting;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests what other threads see of the queues while the state is replaced, for example by an installed snapshot. */
+/** Tests what other threads see and are told of the queues, when entries change the state and when a snapshot replaces it. */
 @Tag("deterministic")
 class StateWatcherTest {
     private static final List<String> QUEUES = List.of("a", "b", "c");
+    private static final MessageBody TINY = new MessageBody(new byte[1], "", Map.of(), 0, null);
 
     private final NodeScenario scenario = new NodeScenario(3);
     private final List<Long> depths = new ArrayList<>();
@@ -102,5 +109,82 @@ class StateWatcherTest {
             }
         }
         assertThat(full).containsExactly("mails");
+    }
+
+    @Test
+    void changesOfTheQueuesAreReportedButMessagesAreNot() {
+        SimulatedMember leader = scenario.leader();
+        Predicate<Command> isReported = command -> {
+            leader.queueChanges = 0;
+            scenario.apply(command);
+            return leader.queueChanges > 0;
+        };
+
+        assertThat(isReported)
+                .accepts(new Command.Send("s0", TINY), new Command.Send("t", TINY))
+                .rejects(new Command.Send("t", TINY))
+                .accepts(subscribe("t", 1))
+                .accepts(new Command.Configure("s0", Map.of(Setting.KEEP_OUTCOMES, 60_000L)))
+                .accepts(new Command.Send("other", TINY), new Command.DeleteQueue("other"));
+    }
+
+    @Test
+    void snapshotWakesConsumersAndBringsTheSecretOfReceipts() {
+        SimulatedMember lagging = scenario.followers().get(0);
+        List<String> arrivals = new ArrayList<>();
+        lagging.arrivals = arrivals::add;
+
+        skipBySnapshot(
+                lagging, new Command.SendAll("a", List.of(TINY, TINY)), new DeliveryCommand.Lease("a", 1, 0, 0, 7));
+
+        assertThat(arrivals).contains("a");
+        assertThat(lagging.queueChanges).isPositive();
+        assertThat(scenario.nodes.members)
+                .map(member -> member.core.stateWatcher.secret())
+                .containsOnly(7L);
+    }
+
+    @Test
+    void messageWhoseTakeASnapshotHasSkippedMayBePutBack() {
+        SimulatedMember lagging = scenario.followers().get(0);
+        lagging.core.takes.enable();
+
+        skipBySnapshot(lagging, new Command.Send("a", TINY), new ClientCommand(1, 1, 0, new Command.Take("a", 1)));
+
+        assertThat(lagging.core.takes.isForged(lagging.core.stateWatcher.of("a").uid(), 1, TINY))
+                .isFalse();
+    }
+
+    @Test
+    void takesFromASnapshotAreLimitedBecauseItsHeadersAreUnknown() {
+        SimulatedMember lagging = scenario.followers().get(0);
+
+        skipBySnapshot(lagging, largeBacklog());
+
+        assertThat(limitsTakes(lagging.core)).isTrue();
+        assertThat(limitsTakes(scenario.leader().core)).isFalse();
+    }
+
+    /** Returns a send of more messages than one take may fetch if all had the largest headers. */
+    private static Command largeBacklog() {
+        long fitting = MemoryLimits.ofThisProcess().heap() / 16 / MessageBody.MAX_METADATA_LENGTH;
+        return new Command.SendAll("a", Collections.nCopies((int) fitting + 100, TINY));
+    }
+
+    private static boolean limitsTakes(ReplicaCore core) {
+        return core.stateWatcher.headerSizes.limit("a", Integer.MAX_VALUE, false) < Integer.MAX_VALUE;
+    }
+
+    /** Applies the commands in such a way that the member learns of them only from a snapshot. */
+    private void skipBySnapshot(SimulatedMember lagging, Command... commands) {
+        scenario.nodes.isolate(lagging);
+        List.of(commands).forEach(scenario::apply);
+        SimulatedMember leader = scenario.leader();
+        long index = leader.core.log.lastIndex();
+        scenario.sendInTurn(leader, 4, 5_000, 5);
+        scenario.take(NodeScenario.QUEUE, 4);
+        scenario.compact(leader, index);
+        scenario.nodes.network.heal();
+        scenario.within(30, () -> lagging.core.state().appliedIndex() >= index);
     }
 }

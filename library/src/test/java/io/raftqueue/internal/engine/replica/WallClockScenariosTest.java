@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.replica;
 
+import static io.raftqueue.internal.engine.queue.TestCommands.sendCopies;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.NodeOptions.Begin;
@@ -12,6 +13,7 @@ import io.raftqueue.internal.model.command.SendingCommand;
 import io.raftqueue.internal.model.command.Setting;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -58,6 +60,26 @@ class WallClockScenariosTest {
         scenario.advance(1);
         restartAllAfter(scenario, 20);
         assertThat(taken(scenario)).as("expired meanwhile").isZero();
+    }
+
+    @Test
+    void firstReadAfterAnOutageSeesAllThatFellDue() {
+        NodeScenario scenario = new NodeScenario(1);
+        SimulatedMember node = scenario.leader();
+        scenario.apply(
+                sendCopies(NodeScenario.QUEUE, 5_000, new SendingCommand.OutgoingMessage(body(null), 15_000, -1)));
+        scenario.advance(1);
+        scenario.killAll();
+        scenario.advance(20);
+        scenario.nodes.start(node);
+
+        var read = new CompletableFuture<Void>();
+        CompletableFuture<Long> depth =
+                read.thenApply(done -> node.core.stateWatcher.table().depth());
+        node.read(read, 10_000_000_000L);
+
+        scenario.within(10, depth::isDone);
+        assertThat(depth).isCompletedWithValue(5_000L);
     }
 
     @ParameterizedTest
@@ -236,7 +258,7 @@ class WallClockScenariosTest {
         }
 
         assertThat(core.ready()).isTrue();
-        core.wallClock.close();
+        new ReplicaFacade(core).saveClock();
         assertThat(core.wallClock.latest()).isNotNull().matches(ClockCheckpoint::shared);
     }
 

@@ -1,0 +1,46 @@
+package io.raftqueue.internal.engine.replica;
+
+import static io.raftqueue.internal.engine.replica.NodeScenario.QUEUE;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.internal.engine.replica.call.ClientSession.Submission;
+import io.raftqueue.internal.model.command.Command;
+import io.raftqueue.internal.model.command.DeliveryCommand;
+import io.raftqueue.internal.model.command.MessageBody;
+import io.raftqueue.internal.model.command.Result;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The way of a call through a whole member. */
+@Tag("deterministic")
+class CallScenariosTest {
+    private final NodeScenario scenario = new NodeScenario(1);
+    private final SimulatedMember node = scenario.leader();
+    private final ReplicaFacade replica = new ReplicaFacade(node.core);
+
+    /** The lease that follows a send also serves the later sends of its batch, unless it has no memory reserved for them. */
+    @ParameterizedTest
+    @CsvSource({"1, 2", "100000, 1"})
+    void onlyASmallSendOvertakesAnEarlyLease(int bytes, int leased) {
+        replica.publishStatus(node.now(), true);
+        Submission lease = call(new DeliveryCommand.Lease(QUEUE, 10, 0, 0, 7));
+        lease.trailsSends = true;
+
+        replica.submit(send(1));
+        replica.submit(lease);
+        replica.submit(send(bytes));
+
+        assertThat(((Result.Leased) scenario.awaitResult(lease.caller)).count()).isEqualTo(leased);
+    }
+
+    private Submission send(int bytes) {
+        return call(new Command.Send(QUEUE, new MessageBody(new byte[bytes], "", Map.of(), 0, null)));
+    }
+
+    private Submission call(Command command) {
+        return new Submission(command, new CompletableFuture<>(), late -> {}, node.now() + 10_000_000_000L, node.now());
+    }
+}
