@@ -8,9 +8,12 @@ import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.DeliveryCommand;
 import io.raftqueue.internal.model.command.MessageBody;
 import io.raftqueue.internal.model.command.Result;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -20,6 +23,24 @@ class CallScenariosTest {
     private final NodeScenario scenario = new NodeScenario(1);
     private final SimulatedMember node = scenario.leader();
     private final ReplicaFacade replica = new ReplicaFacade(node.core);
+
+    @Test
+    void readThatBeginsBeforeTheClusterExistsCompletes() {
+        var forming = new NodeScenario(new SimulatedNodes(1));
+        forming.nodes.bootstrap(3);
+        List<CompletableFuture<Void>> reads = new ArrayList<>();
+        for (SimulatedMember member : forming.nodes.members) {
+            var read = new CompletableFuture<Void>();
+            member.read(read, 60_000_000_000L);
+            member.flush();
+            reads.add(read);
+        }
+
+        forming.awaitLeader();
+        forming.advance(1);
+
+        assertThat(reads).allSatisfy(read -> assertThat(read).isCompleted());
+    }
 
     /** The lease that follows a send also serves the later sends of its batch, unless it has no memory reserved for them. */
     @ParameterizedTest

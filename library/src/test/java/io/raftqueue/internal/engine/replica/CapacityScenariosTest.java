@@ -20,13 +20,17 @@ import io.raftqueue.StorageFullException;
 import io.raftqueue.internal.base.heap.HeapBudget;
 import io.raftqueue.internal.base.text.ReservedHeaders;
 import io.raftqueue.internal.base.text.Shortage;
+import io.raftqueue.internal.engine.consensus.Entry;
 import io.raftqueue.internal.engine.net.PeerMessage;
+import io.raftqueue.internal.engine.queue.QueueState;
 import io.raftqueue.internal.engine.replica.call.ClientSession;
 import io.raftqueue.internal.engine.replica.capacity.Growth;
 import io.raftqueue.internal.engine.replica.capacity.HeapCapacity;
 import io.raftqueue.internal.model.command.AckWithResults;
 import io.raftqueue.internal.model.command.ClientCommand;
 import io.raftqueue.internal.model.command.Command;
+import io.raftqueue.internal.model.command.CommandBatch;
+import io.raftqueue.internal.model.command.CommandCodec;
 import io.raftqueue.internal.model.command.DeliveryCommand;
 import io.raftqueue.internal.model.command.DeliveryCommand.Delivery;
 import io.raftqueue.internal.model.command.MessageBody;
@@ -302,6 +306,20 @@ class CapacityScenariosTest {
         new ReplicaFacade(core).releaseHeap();
 
         assertThat(budget.free()).isEqualTo(budget.limits().budget());
+    }
+
+    @Test
+    void numberOfQueuesIsReportedAsAShortage() {
+        var node = new IsolatedCore();
+        ReplicaCore core = node.start(new Begin.Join("app1:3001"));
+        core.state.replace(new QueueState(1));
+        var batch = new CommandBatch(IsolatedCore.LEADER, 1, 1, List.of(new Command.Send("q", body(8))));
+
+        node.receiveCommitted(
+                core, IsolatedCore.configuration(1, true), new Entry(2, 1, false, 0, CommandCodec.encode(batch)));
+        node.advance(core, 1_000);
+
+        assertThat(core.capacity.view().shortages()).map(Shortage::kind).containsExactly("queues-short");
     }
 
     @Test

@@ -1,9 +1,12 @@
 package io.raftqueue.internal.engine.replica;
 
+import static io.raftqueue.internal.engine.queue.TestCommands.rejectionOf;
 import static io.raftqueue.internal.model.command.Subscriptions.subscribe;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.internal.base.heap.MemoryLimits;
+import io.raftqueue.internal.engine.consensus.Entry;
 import io.raftqueue.internal.engine.queue.BatchResult;
 import io.raftqueue.internal.engine.queue.QueueState;
 import io.raftqueue.internal.model.command.ClientCommand;
@@ -163,6 +166,29 @@ class StateWatcherTest {
 
         assertThat(limitsTakes(lagging.core)).isTrue();
         assertThat(limitsTakes(scenario.leader().core)).isFalse();
+    }
+
+    @Test
+    void takesAreLimitedAfterADeadLetterHasReturnedToTheHead() {
+        scenario.apply(largeBacklog());
+        scenario.apply(rejectionOf("a", (Result.Leased) scenario.apply(new DeliveryCommand.Lease("a", 1, 0, 0, 7))));
+        assertThat(limitsTakes(scenario.leader().core)).isFalse();
+
+        scenario.apply(new DeliveryCommand.Requeue("a", 1, 1));
+
+        assertThat(limitsTakes(scenario.leader().core)).isTrue();
+    }
+
+    @Test
+    void takesAreLimitedAtALevelThatOnlyEstimatesTheSizesOfLeasedMessages() {
+        var node = new IsolatedCore();
+        ReplicaCore core = node.start(new Begin.Join("app1:3001"));
+        List<Command> commands = List.of(new Command.Send("a", TINY), new DeliveryCommand.Lease("a", 1, 0, 0, 7));
+        byte[] batch = CommandCodec.encode(new CommandBatch(CommandCodec.LEVEL_8, IsolatedCore.LEADER, 1, 1, commands));
+
+        node.receiveCommitted(core, IsolatedCore.configuration(1, true), new Entry(2, 1, false, 0, batch));
+
+        assertThat(limitsTakes(core)).isTrue();
     }
 
     /** Returns a send of more messages than one take may fetch if all had the largest headers. */

@@ -199,6 +199,20 @@ class TransferScenariosTest {
     }
 
     @Test
+    void formerLeaderEndsItsTransfer() {
+        fallBehind();
+        SimulatedMember next = scenario.followers().get(0);
+        scenario.network = (to, message) -> !(message instanceof SnapshotChunk);
+        scenario.nodes.start(lagging);
+        scenario.within(10, leader.core.transfers::isActive);
+
+        leader.core.consensus.transferLeadership(next.incarnation(), leader.now());
+        scenario.within(5, next::leads);
+
+        assertThat(leader.core.transfers.isActive()).isFalse();
+    }
+
+    @Test
     void transferSurvivesReceiverRestart() {
         fallBehind();
         lagging.start();
