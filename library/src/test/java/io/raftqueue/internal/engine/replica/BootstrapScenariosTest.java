@@ -91,6 +91,29 @@ class BootstrapScenariosTest {
         assertThat(send).isNotDone();
     }
 
+    /** Stopping it would discard messages that it has acknowledged. */
+    @Test
+    void mistakenClusterThatHasMessagesKeepsRunningAndWarns() {
+        NodeScenario scenario = grownCluster(1);
+        SimulatedMember lost = scenario.nodes.members.get(0);
+        scenario.nodes.allowsSecondCluster = true;
+        scenario.nodes.wipe(lost);
+        scenario.nodes.isolate(lost);
+        lost.begin = new Begin.Bootstrap();
+        scenario.nodes.start(lost);
+        scenario.awaitResult(scenario.send(lost, 10, 10));
+
+        try (var lines = new LoggedLines("io.raftqueue.internal.engine.membership.MessageFilter")) {
+            scenario.nodes.network.heal();
+            scenario.advance(5);
+
+            assertThat(lines.drain())
+                    .filteredOn(line -> line.contains("and both have data"))
+                    .hasSize(1);
+        }
+        assertThat(scenario.nodes.stops).isEmpty();
+    }
+
     /** Returns a cluster that has grown beyond its initial members and holds one message. */
     private static NodeScenario grownCluster(int initialMembers) {
         NodeScenario scenario = new NodeScenario(initialMembers);

@@ -8,13 +8,18 @@ import io.raftqueue.internal.base.time.Clock;
 import io.raftqueue.internal.engine.consensus.RaftMessage.Heartbeat;
 import io.raftqueue.internal.engine.net.PeerMessage.MemberState;
 import io.raftqueue.internal.engine.net.PeerMessage.Presence;
+import io.raftqueue.internal.engine.replica.runtime.ReplicasFixture;
+import io.raftqueue.internal.engine.replica.status.ClockSkewMonitor;
 import io.raftqueue.internal.engine.replica.status.ClusterEventLog;
 import io.raftqueue.internal.engine.replica.status.PublishedStatus;
 import io.raftqueue.internal.model.spi.VoterStatus;
+import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the lines that a node logs when other members become reachable or unreachable. */
 class ClusterEventLogTest {
@@ -195,5 +200,21 @@ class ClusterEventLogTest {
         pass(1, true);
         pass(10, false);
         assertThat(lines.drain()).singleElement().asString().startsWith("WARN node02 has no contact with node01");
+    }
+
+    @Test
+    @Tag("gate")
+    void runningNodeChecksTheClocks(@TempDir Path directory) {
+        try (var skew = new LoggedLines(ClockSkewMonitor.class);
+                var cluster = new ReplicasFixture(directory, 2)) {
+            ClockSkewMonitor clocks = ReplicasFixture.facade(cluster.replica(2)).core.clocks;
+            // Repeated, because the node's first check discards the samples.
+            await().untilAsserted(() -> {
+                long ahead = System.currentTimeMillis() + 3_600_000;
+                clocks.recordSendTime("node01", ahead - 20_000, System.nanoTime() - 20_000 * IsolatedCore.MILLI);
+                clocks.recordSendTime("node01", ahead, System.nanoTime());
+                assertThat(skew.messages()).anyMatch(line -> line.matches("the clock of node01 is \\d+ s ahead .*"));
+            });
+        }
     }
 }

@@ -2,6 +2,7 @@ package io.raftqueue.internal.engine.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.ErrorCode;
 import io.raftqueue.NodeFigure;
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.NodeStatus;
@@ -16,14 +17,16 @@ import io.raftqueue.internal.engine.consensus.RaftMessage.ReadRequest;
 import io.raftqueue.internal.engine.consensus.RaftMessage.ReadResponse;
 import io.raftqueue.internal.engine.consensus.RaftMessage.VoteResponse;
 import io.raftqueue.internal.engine.consensus.RaftRole;
+import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
 import io.raftqueue.internal.engine.net.PeerMessage;
 import io.raftqueue.internal.engine.net.PeerMessage.HelloResponse;
 import io.raftqueue.internal.engine.replica.status.PublishedStatus;
 import java.util.List;
+import java.util.function.Function;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A rolling restart relies on readiness to decide when to stop the next member. */
+/** A rolling restart relies on readiness to decide when to stop the next member, and alerts on the rest of the status. */
 @Tag("deterministic")
 class ReadinessTest {
     private final IsolatedCore node = new IsolatedCore();
@@ -92,6 +95,7 @@ class ReadinessTest {
         assertThat(published.status().figures())
                 .containsEntry(NodeFigure.VOTERS.key(), 2.0)
                 .containsEntry(NodeFigure.VOTERS_REACHABLE.key(), 2.0)
+                .containsEntry(NodeFigure.LAG_ENTRIES.key(), 3.0)
                 .containsEntry(NodeFigure.REMOVED.key(), 0.0)
                 .containsEntry(NodeFigure.TRANSFERS.key(), 0.0);
         List<Entry> missing = List.of(IsolatedCore.voters(3), IsolatedCore.voters(4), IsolatedCore.voters(5));
@@ -156,5 +160,102 @@ class ReadinessTest {
         assertThat(core.consensus.role()).isEqualTo(RaftRole.LEADER);
         assertThat(published.status().notReady().toString()).contains("leader, but nothing was committed for ");
         assertThat(published.status().leaderId()).isNull();
+    }
+
+    private static NodeStatus status(SimulatedMember member) {
+        return new PublishedStatus(new CoreStatusSource(member.core)).status();
+    }
+
+    /** If the next member moved now, the two would not find each other. */
+    @Test
+    void notReadyUntilTheNewAddressIsRecorded() {
+        var scenario = new NodeScenario(3);
+        SimulatedMember moved = scenario.followers().get(0);
+        scenario.nodes.crash(moved, false);
+        moved.address = "moved:3001";
+        scenario.network = (to, message) -> !(message instanceof PeerMessage.Admin);
+        scenario.nodes.start(moved);
+        scenario.advance(3);
+
+        assertThat(status(moved).notReady().toString()).contains("has not recorded the new address of this node yet");
+    }
+
+    @Test
+    void notReadyWithAFullDisk() {
+        var scenario = new NodeScenario(3);
+        SimulatedMember full = scenario.followers().get(0);
+        full.disk.capacity(0);
+        scenario.sendInTurn(scenario.leader(), 5, 4_000, 10);
+
+        assertThat(status(full).notReadyCode()).isEqualTo(ErrorCode.STORAGE_FULL);
+    }
+
+    /** It may have lost votes too, so it must not simply catch up. */
+    @Test
+    void memberOnAnOlderCopyOfItsDirectoryIsToldSo() {
+        var scenario = new NodeScenario(3);
+        SimulatedMember restored = scenario.followers().get(0);
+        scenario.advance(1);
+        SimulatedDisk copy = restored.disk.killed();
+        scenario.sendInTurn(scenario.leader(), 3, 10, 10);
+        scenario.nodes.crash(restored, false);
+        restored.disk = copy;
+        scenario.nodes.start(restored);
+        scenario.sendInTurn(scenario.leader(), 1, 10, 10);
+
+        scenario.within(5, () -> status(restored).notReady().toString().contains("was restored from an older copy"));
+    }
+
+    @Test
+    void survivorNamesTheMembersWithoutData() {
+        var scenario = new NodeScenario(3);
+        List<SimulatedMember> lost = scenario.nodes.members.subList(1, 3);
+        lost.forEach(scenario.nodes::wipe);
+        lost.forEach(scenario.nodes::start);
+        scenario.advance(6);
+
+        assertThat(status(scenario.nodes.members.get(0)).stats()).containsEntry("members_without_data", "node1,node2");
+    }
+
+    @Test
+    void leaderReportsTheLagOfAFollowerAndItsLossAtOnce() {
+        var scenario = new NodeScenario(3);
+        SimulatedMember leader = scenario.leader();
+        SimulatedMember lost = scenario.followers().get(0);
+        scenario.advance(1);
+        scenario.nodes.crash(lost, false);
+        leader.task(() -> leader.core.peerLost(lost.incarnation()));
+        scenario.sendInTurn(leader, 2, 10, 10);
+
+        assertThat(status(leader).members())
+                .filteredOn(member -> !member.reachable())
+                .singleElement()
+                .satisfies(member -> assertThat(member.lag()).isGreaterThanOrEqualTo(2));
+    }
+
+    @Test
+    void figuresFollowTheLogTheQueuesAndTheCalls() {
+        var scenario = new NodeScenario(3);
+        SimulatedMember leader = scenario.leader();
+        scenario.sendInTurn(leader, 3, 1_000, 10);
+        scenario.within(5, leader.core.snapshots.take()::isDone);
+        long snapshotIndex = leader.core.log.snapshotIndex();
+        scenario.sendInTurn(leader, 1, 1_000, 10);
+        scenario.network = (to, message) -> false;
+        var unused = scenario.send(leader, 10, 10);
+        scenario.step(20);
+
+        NodeStatus status = status(leader);
+
+        Function<NodeFigure, Double> figure = which -> status.figures().get(which.key());
+        assertThat(figure.apply(NodeFigure.PENDING_REQUESTS)).isEqualTo(1);
+        assertThat(figure.apply(NodeFigure.SNAPSHOT_INDEX)).isPositive().isEqualTo((double) snapshotIndex);
+        assertThat(figure.apply(NodeFigure.LOG_ENTRIES)).isEqualTo((double) (status.lastLogIndex() - snapshotIndex));
+        assertThat(figure.apply(NodeFigure.LOG_BYTES)).isBetween(4_000.0, 40_000.0);
+        assertThat(figure.apply(NodeFigure.BACKLOG_DISK_BYTES)).isBetween(4_000.0, 8_000.0);
+        assertThat(figure.apply(NodeFigure.STATE_HEAP_BYTES)).isBetween(1.0, 1e7);
+        assertThat(figure.apply(NodeFigure.STATE_HEAP_LIMIT_BYTES)).isEqualTo(leader.heapBytes / 2.0);
+        assertThat(status.latencies().get("commit").count()).isPositive();
+        assertThat(status.latencies().get("fsync").count()).isPositive();
     }
 }

@@ -132,6 +132,37 @@ class RemovalScenariosTest {
         assertThat(members(leader)).isEqualTo(3);
     }
 
+    @Test
+    void forceOverridesTheCheckForALiveMajority() {
+        SimulatedMember leader = scenario.leader();
+        SimulatedMember alive = scenario.followers().get(1);
+        scenario.nodes.crash(scenario.followers().get(0), false);
+        scenario.advance(5);
+
+        new ReplicaFacade(leader.core)
+                .changeMembership(
+                        Admin.Kind.REMOVE,
+                        alive.name,
+                        "",
+                        true,
+                        new CompletableFuture<>(),
+                        leader.now() + 10_000_000_000L);
+
+        scenario.within(1, () -> members(leader) == 2);
+    }
+
+    @Test
+    void removedMemberSaysSoInItsMetricsAndTimeouts() {
+        SimulatedMember removed = scenario.followers().get(0);
+        var unused = scenario.awaitChange(scenario.leader(), Admin.Kind.REMOVE, removed, 10);
+        scenario.advance(2);
+
+        var published = new PublishedStatus(new CoreStatusSource(removed.core));
+
+        assertThat(published.status().figures()).containsEntry(NodeFigure.REMOVED.key(), 1.0);
+        assertThat(published.describeNode()).endsWith("removed from its cluster: try another node");
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void removalCancelsPendingJoin(boolean dropFirstResponse) {

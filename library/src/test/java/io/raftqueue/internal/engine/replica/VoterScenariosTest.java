@@ -10,6 +10,7 @@ import io.raftqueue.internal.engine.consensus.RaftMessage.Heartbeat;
 import io.raftqueue.internal.engine.log.DataDirectory;
 import io.raftqueue.internal.engine.net.PeerMessage;
 import io.raftqueue.internal.engine.net.PeerMessage.Admin;
+import io.raftqueue.internal.engine.replica.runtime.Stay;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.MessageBody;
 import io.raftqueue.internal.model.command.Result;
@@ -217,8 +218,13 @@ class VoterScenariosTest {
     void withoutACandidateAVoterClosesAtOnceAndKeepsItsVote() {
         var fleet = new Fleet(1, 3, false);
         List<SimulatedMember> all = fleet.running();
-        all.forEach(fleet::signal);
-        fleet.within(1, () -> fleet.running().isEmpty());
+        try (var lines = new LoggedLines(Stay.class)) {
+            all.forEach(fleet::signal);
+            fleet.within(1, () -> fleet.running().isEmpty());
+            assertThat(lines.drain())
+                    .hasSize(3)
+                    .allMatch(line -> line.matches("WARN node node. closes with its vote.*"));
+        }
 
         fleet.start(fleet.node(1));
         fleet.advance(4);

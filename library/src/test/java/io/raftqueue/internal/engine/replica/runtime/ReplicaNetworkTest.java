@@ -12,20 +12,25 @@ import io.raftqueue.internal.engine.consensus.Envelope;
 import io.raftqueue.internal.engine.consensus.RaftMessage.AppendRequest;
 import io.raftqueue.internal.engine.net.PeerCodec;
 import io.raftqueue.internal.engine.net.PeerEndpoint;
+import io.raftqueue.internal.engine.net.PeerLinks;
 import io.raftqueue.internal.engine.net.PeerMessage;
 import io.raftqueue.internal.engine.replica.BatchProcessor;
 import io.raftqueue.internal.engine.replica.ClockSample;
 import io.raftqueue.internal.engine.replica.CoreProbe;
 import io.raftqueue.internal.engine.replica.IsolatedCore;
 import io.raftqueue.internal.engine.replica.ReplicaFacade;
+import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Tests when a peer counts as lost, which triggers an immediate election if it is the leader. */
+/** Tests how messages are sent, and when a peer counts as lost, which triggers an immediate election if it is the leader. */
 @Timeout(60)
 class ReplicaNetworkTest implements BatchProcessor {
     private static final long PROCESS = 77;
@@ -55,6 +60,34 @@ class ReplicaNetworkTest implements BatchProcessor {
         } finally {
             raft.stop();
         }
+    }
+
+    /** A heartbeat must not wait behind entries, nor a vote overtake what precedes it, nor a stranger displace a member. */
+    @Test
+    void eachKindOfMessageTakesItsOwnPath() {
+        var network = new ReplicaNetwork(
+                raft, Transport.DIRECT, PeerEndpoint.of(new HostPort("localhost", 3001), null, null));
+        List<String> paths = new ArrayList<>();
+        network.deliverTo(core.inbox());
+        network.sendThrough((PeerLinks) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {PeerLinks.class}, (links, method, arguments) -> {
+                    paths.add(method.getName() + (Arrays.asList(arguments).contains(true) ? " bulk" : ""));
+                    return null;
+                }));
+        start();
+        core.inbox().receive(PeerCodec.decode(ByteBuffer.wrap(firstEntries())));
+        core.processor().endOfBatch();
+        BiConsumer<UUID, PeerMessage> send = (to, message) -> network.send(
+                "app1:3001",
+                new PeerMessage.Envelope(IsolatedCore.CLUSTER, IsolatedCore.SELF, "node02", "app2:3001", to, message));
+
+        send.accept(IsolatedCore.LEADER, new PeerMessage.Hello("app1:3001"));
+        send.accept(IsolatedCore.LEADER, new PeerMessage.Forward(1, 1, new byte[1]));
+        send.accept(IsolatedCore.LEADER, new PeerMessage.Presence(false));
+        send.accept(IsolatedCore.LEADER, new PeerMessage.WallClockTime(1));
+        send.accept(new UUID(9, 9), new PeerMessage.Hello("app1:3001"));
+
+        assertThat(paths).containsExactly("send", "send bulk", "sendPresence", "sendInOrder", "sendToNonMember");
     }
 
     private static byte[] firstEntries() {
