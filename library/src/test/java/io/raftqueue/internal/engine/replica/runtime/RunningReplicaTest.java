@@ -30,6 +30,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -95,13 +96,14 @@ class RunningReplicaTest {
         long free = heap.free();
         try (var lines = new LoggedLines(ShortageMonitor.class);
                 var replica = start(new Begin.Standalone())) {
-            for (int round = 0; replica.shortages().isEmpty(); round++) {
-                String prefix = "q" + round + "-";
+            var queues = new AtomicInteger();
+            await().until(() -> {
                 IntStream.range(0, 100)
-                        .mapToObj(i -> submit(replica, new Command.Send(prefix + i, body("job"))))
+                        .mapToObj(i -> submit(replica, new Command.Send("q" + queues.incrementAndGet(), body("job"))))
                         .toList()
-                        .forEach(send -> send.exceptionally(refusal -> null).join());
-            }
+                        .forEach(send -> send.exceptionally(atTheLimit -> null).join());
+                return !replica.shortages().isEmpty();
+            });
 
             await().untilAsserted(() -> assertThat(lines.messages()).anyMatch(line -> line.startsWith("capacity: ")));
             assertThat(heap.free()).isLessThan(free);
