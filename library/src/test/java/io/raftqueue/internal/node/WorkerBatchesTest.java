@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.raftqueue.Deliveries;
 import io.raftqueue.Delivery;
 import io.raftqueue.HandlerFailure;
+import io.raftqueue.RaftQueue;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.internal.engine.replica.LoggedLines;
@@ -161,6 +162,22 @@ class WorkerBatchesTest extends SingleNodeTestBase {
             replica.leaderless(false);
             awaitAcked(3);
         }
+    }
+
+    /** Otherwise a thousand maximum-size messages could exhaust the heap. */
+    @Test
+    void batchIsLimitedToTheBytesOfOneLease() {
+        try (SingleNodeFixture large = new SingleNodeFixture(64 << 20, 1 << 20)) {
+            RaftQueue<String> files = large.queue();
+            for (int i = 0; i < 6; i++) {
+                files.send("f".repeat(1 << 20));
+            }
+
+            try (Worker unused = files.subscribe(ONE, 6, LONG, messages -> handled.add(payloads(messages)))) {
+                await().until(() -> !handled.isEmpty());
+            }
+        }
+        assertThat(handled.get(0).size()).isBetween(2, 4);
     }
 
     @Test

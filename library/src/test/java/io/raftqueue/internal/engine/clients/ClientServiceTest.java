@@ -157,10 +157,10 @@ class ClientServiceTest {
         return start(request).join();
     }
 
-    /** Calls with only this role, and only for the queue {@code q}. */
+    /** Calls with only this role, and only for the queue {@code q}. The roles are checked on the decoded request. */
     private ProtocolResponse callAs(ClientRole granted, ClientRequest request) {
         permissions = (role, queue) -> role == granted && queue.equals("q");
-        return call(request);
+        return call(ClientRequest.decode(request.encode(ClientRequest.VERSION, null)).request());
     }
 
     private void assertRejected(ClientRequest request, Kind kind) {

@@ -204,6 +204,7 @@ class ReadinessTest {
         scenario.sendInTurn(scenario.leader(), 1, 10, 10);
 
         scenario.within(5, () -> status(restored).notReady().toString().contains("was restored from an older copy"));
+        assertThat(status(restored).notReady().toString()).contains("stop it, and start it with an empty directory");
     }
 
     @Test
