@@ -102,6 +102,7 @@ class RaftNodeBuilderTest {
                 .standalone()
                 .maxMessageBytes(100)
                 .maxBatchBytes(150)
+                .timeout(Duration.ofMinutes(1))
                 .jmx(false)
                 .tracing(new Tracing(headers -> headers.put("traceparent", "trace"), headers -> () -> {}))
                 .listener(new NodeListener() {

@@ -53,6 +53,7 @@ class ClientNodeTest {
     void clientAddsTheTraceOfItsBuilder() {
         try (RaftQueueClient client = RaftQueueClient.builder()
                 .to(fixture.serve().address())
+                .timeout(WAIT)
                 .tracing(new Tracing(headers -> headers.put("traceparent", "trace"), headers -> () -> {}))
                 .open()) {
             client.queue("orders", PayloadCodec.string()).send("a");

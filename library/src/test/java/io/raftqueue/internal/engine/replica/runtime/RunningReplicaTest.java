@@ -98,14 +98,16 @@ class RunningReplicaTest {
                 var replica = start(new Begin.Standalone())) {
             var queues = new AtomicInteger();
             await().until(() -> {
-                IntStream.range(0, 100)
-                        .mapToObj(i -> submit(replica, new Command.Send("q" + queues.incrementAndGet(), body("job"))))
-                        .toList()
-                        .forEach(send -> send.exceptionally(atTheLimit -> null).join());
-                return !replica.shortages().isEmpty();
+                if (replica.shortages().isEmpty()) { // one that sends in flight have caused may end before it is logged
+                    IntStream.range(0, 100)
+                            .mapToObj(i -> new Command.Send("q" + queues.incrementAndGet(), body("job")))
+                            .map(send -> submit(replica, send))
+                            .toList()
+                            .forEach(send -> send.exceptionally(atTheLimit -> null).join());
+                }
+                return lines.messages().stream().anyMatch(line -> line.startsWith("capacity: "));
             });
 
-            await().untilAsserted(() -> assertThat(lines.messages()).anyMatch(line -> line.startsWith("capacity: ")));
             assertThat(heap.free()).isLessThan(free);
         }
         assertThat(heap.free()).isEqualTo(free);
