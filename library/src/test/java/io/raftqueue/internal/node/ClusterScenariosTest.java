@@ -237,8 +237,7 @@ class ClusterScenariosTest {
                     .hasMessageContaining("belongs to node node01");
             try (RaftNode again = onDirectoryOf(cluster).start()) {
                 assertThat(again.id()).isEqualTo("node01");
-                // It knows its membership at once, or the launcher would request to join, and undo a concurrent
-                // removal.
+                // Otherwise the launcher would request to join, and undo a concurrent removal.
                 assertThat(again.status().clusterId()).isNotNull();
                 assertThat(ClusterFixture.voters(again)).isEqualTo(1);
                 again.awaitReady(Duration.ofSeconds(60));

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The way of a call through a whole member. */
+/** How calls pass through a whole member. */
 @Tag("deterministic")
 class CallScenariosTest {
     private final NodeScenario scenario = new NodeScenario(1);

@@ -52,15 +52,15 @@ class JoinRejectionsTest {
 
     /** It asks a follower, which must relay the leader's reason. */
     @Test
-    void namesakeOfARunningMemberLearnsWhyItIsNotAdded() {
-        var namesake = new SimulatedMember(
+    void nodeWithTheIdOfARunningMemberLearnsWhyItIsNotAdded() {
+        var duplicate = new SimulatedMember(
                 scenario.nodes, 2, "node0", new Begin.Join(scenario.followers().get(0).address));
-        scenario.nodes.members.add(namesake);
-        scenario.nodes.start(namesake);
+        scenario.nodes.members.add(duplicate);
+        scenario.nodes.start(duplicate);
 
         scenario.advance(2);
 
-        assertThat(namesake.core.membership.joinProblem().text())
+        assertThat(duplicate.core.membership.joinProblem().text())
                 .startsWith("the cluster rejected this node: node0 is a member at host0:3001, and runs there");
     }
 

@@ -26,7 +26,7 @@ import java.util.function.Function;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A rolling restart relies on readiness to decide when to stop the next member, and alerts on the rest of the status. */
+/** A rolling restart relies on readiness to decide when to stop the next member. Alerts use the rest of the status. */
 @Tag("deterministic")
 class ReadinessTest {
     private final IsolatedCore node = new IsolatedCore();
@@ -192,7 +192,7 @@ class ReadinessTest {
 
     /** It may have lost votes too, so it must not simply catch up. */
     @Test
-    void memberOnAnOlderCopyOfItsDirectoryIsToldSo() {
+    void memberOnAnOlderCopyOfItsDirectoryReportsTheRemedy() {
         var scenario = new NodeScenario(3);
         SimulatedMember restored = scenario.followers().get(0);
         scenario.advance(1);

@@ -152,7 +152,7 @@ class RemovalScenariosTest {
     }
 
     @Test
-    void removedMemberSaysSoInItsMetricsAndTimeouts() {
+    void removedMemberReportsItsRemovalInMetricsAndTimeouts() {
         SimulatedMember removed = scenario.followers().get(0);
         var unused = scenario.awaitChange(scenario.leader(), Admin.Kind.REMOVE, removed, 10);
         scenario.advance(2);

@@ -62,7 +62,7 @@ class ReplicaNetworkTest implements BatchProcessor {
         }
     }
 
-    /** A heartbeat must not wait behind entries, nor a vote overtake what precedes it, nor a stranger displace a member. */
+    /** A heartbeat must not wait behind entries, nor a vote overtake what precedes it, nor a non-member displace a member. */
     @Test
     void eachKindOfMessageTakesItsOwnPath() {
         var network = new ReplicaNetwork(

@@ -70,7 +70,7 @@ class RunningReplicaTest {
     }
 
     @Test
-    void listenerAndMetricsLearnOfTheLeaderAndListenerOfTheMembers() {
+    void changesOfTheLeaderAndTheMembersAreReported() {
         List<String> events = new CopyOnWriteArrayList<>();
         var listener = new NodeListener() {
             @Override
