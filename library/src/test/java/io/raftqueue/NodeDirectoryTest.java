@@ -24,7 +24,12 @@ class NodeDirectoryTest {
     Path directory;
 
     private RaftNode startNode() {
-        return RaftNode.builder().id("node07").directory(directory).standalone().start();
+        return RaftNode.builder()
+                .id("node07")
+                .directory(directory)
+                .timeout(Duration.ofMinutes(1))
+                .standalone()
+                .start();
     }
 
     private List<Stored> read(List<String> missing) {

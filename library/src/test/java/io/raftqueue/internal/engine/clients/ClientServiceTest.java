@@ -160,7 +160,8 @@ class ClientServiceTest {
     /** Calls with only this role, and only for the queue {@code q}. The roles are checked on the decoded request. */
     private ProtocolResponse callAs(ClientRole granted, ClientRequest request) {
         permissions = (role, queue) -> role == granted && queue.equals("q");
-        return call(ClientRequest.decode(request.encode(ClientRequest.VERSION, null)).request());
+        return call(ClientRequest.decode(request.encode(ClientRequest.VERSION, null))
+                .request());
     }
 
     private void assertRejected(ClientRequest request, Kind kind) {

@@ -98,12 +98,13 @@ class RunningReplicaTest {
                 var replica = start(new Begin.Standalone())) {
             var queues = new AtomicInteger();
             await().until(() -> {
-                if (replica.shortages().isEmpty()) { // one that sends in flight have caused may end before it is logged
+                if (replica.shortages().isEmpty()) { // a shortage may end before the monitor sees it
                     IntStream.range(0, 100)
                             .mapToObj(i -> new Command.Send("q" + queues.incrementAndGet(), body("job")))
                             .map(send -> submit(replica, send))
                             .toList()
-                            .forEach(send -> send.exceptionally(atTheLimit -> null).join());
+                            .forEach(send ->
+                                    send.exceptionally(atTheLimit -> null).join());
                 }
                 return lines.messages().stream().anyMatch(line -> line.startsWith("capacity: "));
             });
