@@ -22,6 +22,7 @@ import io.raftqueue.internal.base.heap.ConnectionUsage;
 import io.raftqueue.internal.base.heap.HeapBudget;
 import io.raftqueue.internal.base.time.ManualClock;
 import io.raftqueue.internal.member.MemberNode;
+import io.raftqueue.internal.model.backend.WorkerActivity;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.CommandCodec;
 import io.raftqueue.internal.model.command.QueueUsage;
@@ -38,6 +39,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -54,6 +56,7 @@ class MemberNodeTest {
     private final List<String> transfers = new CopyOnWriteArrayList<>();
     private final List<Duration> timeouts = new CopyOnWriteArrayList<>();
     private InMemoryReplica replica;
+    private Supplier<WorkerActivity> workers;
 
     @AutoClose
     private final MemberNode node = MemberNode.withBackend(SingleNodeFixture.options(100), clock, this::open);
@@ -71,6 +74,11 @@ class MemberNodeTest {
             @Override
             public void transferLeadership(String id) {
                 transfers.add(id);
+            }
+
+            @Override
+            public void reportWorkers(Supplier<WorkerActivity> activity) {
+                workers = activity;
             }
 
             @Override
@@ -274,5 +282,24 @@ class MemberNodeTest {
         node.close();
 
         assertThat(heap.free()).isEqualTo(free);
+    }
+
+    /** Closing voters keep running for a member whose workers still have to acknowledge. */
+    @Test
+    void replicaLearnsThatAWorkerHoldsALease() {
+        assertThat(workers.get()).isEqualTo(WorkerActivity.IDLE);
+        var started = new CompletableFuture<Void>();
+        var mayFinish = new CompletableFuture<Void>();
+        queue.send("job");
+        queue.subscribe(1, delivery -> {
+            started.complete(null);
+            mayFinish.join();
+        });
+        started.join();
+
+        WorkerActivity activity = workers.get();
+        mayFinish.complete(null);
+
+        assertThat(activity.holdsLeases()).isTrue();
     }
 }

@@ -21,6 +21,7 @@ import io.raftqueue.internal.engine.replica.CoreProbe;
 import io.raftqueue.internal.engine.replica.LoggedLines;
 import io.raftqueue.internal.engine.replica.offline.BackupRestore;
 import io.raftqueue.internal.engine.replica.status.ShortageMonitor;
+import io.raftqueue.internal.model.backend.WorkerActivity;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.node.TestTransport;
 import io.raftqueue.simulation.TestFiles;
@@ -66,6 +67,25 @@ class RunningReplicaTest {
     void fsyncOptionReachesTheLog(boolean fsync) {
         try (var replica = start(options(new Begin.AwaitJoin(), fsync), Timing.DEFAULT, 0)) {
             assertThat(replica.stack.log.options().fsync()).isEqualTo(fsync);
+        }
+    }
+
+    /** The options of {@link TestNodes} have that watermark. */
+    @Test
+    void watermarkOfZeroIsNotReplacedByTheDefault() {
+        try (var replica = start(new Begin.AwaitJoin())) {
+            assertThat(replica.stack.log.options().watermarkBytes()).isZero();
+        }
+    }
+
+    @Test
+    void coreSeesTheActivityOfTheWorkers() {
+        var draining = new WorkerActivity(true, 7);
+        try (var replica = start(new Begin.AwaitJoin())) {
+            replica.reportWorkers(() -> draining);
+
+            assertThat(CoreProbe.environment(replica.core).events().workerActivity())
+                    .isEqualTo(draining);
         }
     }
 
