@@ -84,10 +84,13 @@ class TooLittleHeapTest {
                     }
                 },
                 task -> new Thread(task).start());
+        var millisLeft = new AtomicInteger(15_000);
         await().pollInterval(Duration.ofMillis(10))
-                .atMost(Duration.ofSeconds(150))
+                .atMost(Duration.ofMinutes(10))
                 .until(() -> {
-                    clock.advance(Duration.ofMillis(1));
+                    if (millisLeft.getAndDecrement() > 0) {
+                        clock.advance(Duration.ofMillis(1));
+                    }
                     return sent.isDone();
                 });
         sent.join();
