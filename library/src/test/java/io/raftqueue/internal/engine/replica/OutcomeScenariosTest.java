@@ -122,7 +122,9 @@ class OutcomeScenariosTest {
 
         apply(new Command.DeleteQueue("q"));
 
-        assertThat(waiting).isCompletedWithValueMatching(outcomes -> !outcomes.get(0).kind().isPending());
+        assertThat(waiting)
+                .isCompletedWithValueMatching(
+                        outcomes -> !outcomes.get(0).kind().isPending());
     }
 
     private static CompletableFuture<List<StoredOutcome>> await(SimulatedMember at, long id) {
