@@ -90,7 +90,7 @@ class WorkerResilienceTest {
     }
 
     /** Throws without declaring it, as Kotlin and Lombok do. */
-    @SuppressWarnings("unchecked")
+    @SuppressWarnings({"unchecked", "DoNotCallSuggester"})
     static <E extends Throwable> void sneak(Throwable failure) throws E {
         throw (E) failure;
     }
