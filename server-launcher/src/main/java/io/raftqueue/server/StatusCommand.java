@@ -88,8 +88,8 @@ final class StatusCommand implements Callable<Integer> {
         // On stderr, so that they come first for a person while stdout stays as scripts know it.
         troubles.forEach(trouble -> options.output().note("! " + ClusterProblems.describe(trouble)));
         String id = stats.path("id").asText(node.toString());
-        out.println("cluster " + orDash(stats.path("cluster").asText("")) + ", leader "
-                + orDash(stats.path("leader").asText("")) + ", term "
+        out.println("cluster " + Output.orDash(stats.path("cluster").asText("")) + ", leader "
+                + Output.orDash(stats.path("leader").asText("")) + ", term "
                 + stats.path("term").asText("0") + ", seen by " + id);
         Output.table(rows).forEach(out::println);
         MemberTexts.voterLines(membership).forEach(out::println);
@@ -173,14 +173,10 @@ final class StatusCommand implements Callable<Integer> {
         return List.of(
                 member.path("id").asText(),
                 MemberTexts.role(member),
-                orDash(member.path("raftAddress").asText("")),
-                orDash(member.path("httpAddress").asText("")),
+                Output.orDash(member.path("raftAddress").asText("")),
+                Output.orDash(member.path("httpAddress").asText("")),
                 lag < 0 ? "-" : Long.toString(lag),
-                orDash(member.path("lastContact").asText("")));
-    }
-
-    private static String orDash(String text) {
-        return text.isEmpty() ? "-" : text;
+                Output.orDash(member.path("lastContact").asText("")));
     }
 
     private static NodeClient.Response get(NodeClient client, ServerAddress node, String path)

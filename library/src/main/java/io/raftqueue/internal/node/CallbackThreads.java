@@ -1,6 +1,5 @@
 package io.raftqueue.internal.node;
 
-import io.raftqueue.internal.base.lifecycle.DaemonThreads;
 import io.raftqueue.internal.base.lifecycle.Supervisor;
 import io.raftqueue.internal.model.backend.CallbackCarrier;
 import java.util.Queue;
@@ -42,10 +41,6 @@ final class CallbackThreads implements Executor {
     private final Executor pooled = this::enqueue;
     private volatile ForkJoinPool pool;
     private volatile boolean closed;
-
-    CallbackThreads(String name, ScheduledExecutorService timer, Supervisor supervisor) {
-        this(name, DaemonThreads.forkJoin(name), timer, supervisor);
-    }
 
     CallbackThreads(
             String name,

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import io.raftqueue.internal.base.lifecycle.DaemonThreads;
 import io.raftqueue.internal.base.lifecycle.Supervisor;
 import io.raftqueue.internal.base.time.Clock;
 import java.util.concurrent.Executor;
@@ -35,7 +36,8 @@ public final class NodeThreads implements Executor, AutoCloseable {
                 READERS, READERS, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), named("reader"));
         readers.prestartAllCoreThreads(); // creating a thread later could fail with messages in flight
         this.timer = clock.newScheduler(named("timer"));
-        this.callbacks = new CallbackThreads(name + "-completions", timer, supervisor);
+        String completions = name + "-completions";
+        this.callbacks = new CallbackThreads(completions, DaemonThreads.forkJoin(completions), timer, supervisor);
     }
 
     ThreadFactory named(String role) {

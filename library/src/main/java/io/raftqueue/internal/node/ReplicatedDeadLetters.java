@@ -98,7 +98,7 @@ final class ReplicatedDeadLetters<T> implements DeadLetters<T> {
 
     /** Returns the body with another payload, which must be within the queue's limit like that of a send. */
     MessageBody edited(MessageBody original, T payload) {
-        MessageBody edited = queue.withPayload(original, payload);
+        MessageBody edited = queue.payloads.withPayload(original, payload);
         if (node.settingValues(queue.name()).isTooLarge(edited)) {
             throw node.refusals.of(queue.name(), new Result.Refused(Result.Refusal.TOO_LARGE));
         }

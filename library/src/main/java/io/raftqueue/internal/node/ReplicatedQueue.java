@@ -31,7 +31,6 @@ import io.raftqueue.internal.base.heap.LargeBatches;
 import io.raftqueue.internal.base.text.TimeText;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.DeliveryCommand;
-import io.raftqueue.internal.model.command.MessageBody;
 import io.raftqueue.internal.model.command.OutcomeLookup;
 import io.raftqueue.internal.model.command.Result;
 import io.raftqueue.internal.model.command.Selection;
@@ -629,11 +628,6 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
     void checkOpen() {
         handle.checkOpen();
         node.checkRunning();
-    }
-
-    /** See {@link Payloads#withPayload}. */
-    MessageBody withPayload(MessageBody original, T payload) {
-        return payloads.withPayload(original, payload);
     }
 
     /** Returns the payload size as counted against the queue's limit. */

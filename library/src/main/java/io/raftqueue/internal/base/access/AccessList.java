@@ -17,7 +17,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** The parsed contents of an access file. Immutable. */
-public final class AccessList implements RefusedMembers {
+public final class AccessList {
     private static final String REFUSED = "refused";
     private static final int DIGEST_DIGITS = 12;
     private static final int PREFIX_DIGITS = 16;
@@ -179,7 +179,6 @@ public final class AccessList implements RefusedMembers {
     }
 
     /** A line such as {@code node04 refused} locks out a member, or a client with all its tokens. */
-    @Override
     public boolean refuses(String memberId) {
         return refused.contains(memberId) || refusedInAnyCase.contains(memberId);
     }

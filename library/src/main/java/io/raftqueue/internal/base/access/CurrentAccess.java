@@ -10,7 +10,7 @@ import org.slf4j.LoggerFactory;
  * The current contents of the access file. The owner calls {@link #reload} about once a second. Changes are detected by
  * content rather than modification time, so that a swapped symbolic link, as Kubernetes uses, is noticed too.
  */
-public final class CurrentAccess implements RefusedMembers {
+public final class CurrentAccess {
     private static final Logger LOG = LoggerFactory.getLogger(CurrentAccess.class);
 
     private final Path file;
@@ -47,7 +47,7 @@ public final class CurrentAccess implements RefusedMembers {
         return list;
     }
 
-    @Override
+    /** Whether the member is denied although its certificate is valid, for example because its key may be compromised. */
     public boolean refuses(String memberId) {
         return list.refuses(memberId);
     }

@@ -224,7 +224,6 @@ public final class Voters {
                 member.id(),
                 member.voter() ? Duty.VOTER : standbys.contains(member.id()) ? Duty.STANDBY : Duty.CATCHING_UP,
                 id.equals(self.incarnation()) || reachability.isReachable(member, now),
-                isListed(member),
                 reports.isClosing(id) || reachability.hasAnnouncedShutdown(id));
     }
 }

@@ -49,18 +49,8 @@ public final class PeerConnections implements PeerLinks, AutoCloseable {
     /**
      * @param processId a random id of this process
      * @param tls this node's certificates; null for unauthenticated connections
+     * @param starter starts the threads; a test can make it fail
      */
-    public PeerConnections(
-            Transport transport,
-            HostPort bind,
-            boolean anyInterface,
-            long processId,
-            @Nullable NodeTls tls,
-            PeerPort.Listener listener) {
-        this(transport, bind, anyInterface, processId, tls, listener, Thread::start);
-    }
-
-    /** For tests: {@code starter} starts the threads, and may fail. */
     public PeerConnections(
             Transport transport,
             HostPort bind,

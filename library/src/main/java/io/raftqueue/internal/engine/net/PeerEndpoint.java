@@ -43,7 +43,7 @@ public record PeerEndpoint(
     public PeerConnections listen(Transport transport, PeerPort.Listener listener) throws IOException {
         boolean any = bind.host().isEmpty();
         HostPort at = any ? new HostPort("localhost", bind.port()) : bind;
-        var connections = new PeerConnections(transport, at, any, processId, tls, listener);
+        var connections = new PeerConnections(transport, at, any, processId, tls, listener, Thread::start);
         try {
             connections.listen();
         } catch (IOException e) {

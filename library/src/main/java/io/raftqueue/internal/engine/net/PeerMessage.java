@@ -215,9 +215,6 @@ public sealed interface PeerMessage {
      * format level 6.
      */
     record Restored() implements PeerMessage {
-        @Override
-        public void write(WireWriter out) {}
-
         static PeerMessage read(WireReader in) {
             return new Restored();
         }

@@ -78,7 +78,7 @@ public final class PeerPort {
         default void onAuthenticated(HostPort source, TlsConnection connection) {}
 
         /** Called when a greeting has arrived. {@code processId} is the random id of the sending process. */
-        void onGreeting(HostPort source, long processId);
+        default void onGreeting(HostPort source, long processId) {}
 
         /**
          * Called when a frame has arrived. An IllegalArgumentException closes the connection.
@@ -90,9 +90,11 @@ public final class PeerPort {
         void onFrame(HostPort source, ByteBuffer frame, boolean inline);
 
         /** Whether the remote process is a member. */
-        boolean isMember(HostPort source);
+        default boolean isMember(HostPort source) {
+            return false;
+        }
 
-        void onClosed(HostPort source);
+        default void onClosed(HostPort source) {}
     }
 
     /**

@@ -36,10 +36,9 @@ public record VoterStatus(int target, List<Member> members, List<Change> changes
      * One member of the latest configuration.
      *
      * @param live whether it is reachable from this node
-     * @param listed whether this node's {@code members} option names it
      * @param closing whether it has announced its shutdown
      */
-    public record Member(String id, Duty duty, boolean live, boolean listed, boolean closing) {}
+    public record Member(String id, Duty duty, boolean live, boolean closing) {}
 
     /**
      * A committed change of the membership that the leader made by itself.

@@ -115,15 +115,4 @@ final class MemberProbe implements PeerPort.Listener {
             found.put(response.probedAddress(), new ProbeResult(envelope.sender(), response, null));
         }
     }
-
-    @Override
-    public void onGreeting(HostPort source, long start) {}
-
-    @Override
-    public boolean isMember(HostPort source) {
-        return false;
-    }
-
-    @Override
-    public void onClosed(HostPort source) {}
 }

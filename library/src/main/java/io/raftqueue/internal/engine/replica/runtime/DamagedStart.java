@@ -170,15 +170,4 @@ final class DamagedStart implements PeerPort.Listener {
             boolean unused = received.offer(message);
         }
     }
-
-    @Override
-    public void onGreeting(HostPort source, long start) {}
-
-    @Override
-    public boolean isMember(HostPort source) {
-        return false;
-    }
-
-    @Override
-    public void onClosed(HostPort source) {}
 }
