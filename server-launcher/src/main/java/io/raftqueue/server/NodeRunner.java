@@ -3,6 +3,7 @@ package io.raftqueue.server;
 import io.raftqueue.MembershipException;
 import io.raftqueue.NodeListener;
 import io.raftqueue.NodeStatus;
+import io.raftqueue.internal.base.lifecycle.DaemonThreads;
 import io.raftqueue.internal.base.text.HostPort;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import java.util.concurrent.CompletableFuture;
@@ -25,11 +26,8 @@ final class NodeRunner implements NodeListener {
 
     private final Settings settings;
     private final CompletableFuture<Integer> exitCode = new CompletableFuture<>();
-    private final ScheduledExecutorService scheduler = Executors.newSingleThreadScheduledExecutor(task -> {
-        var thread = new Thread(task, "launcher");
-        thread.setDaemon(true);
-        return thread;
-    });
+    private final ScheduledExecutorService scheduler =
+            Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("launcher"));
     private volatile @Nullable RunningNode server;
     private volatile @Nullable Thread joining;
     private volatile boolean joinEnded;
@@ -110,16 +108,13 @@ final class NodeRunner implements NodeListener {
 
     private void startJoin(RunningNode started, HostPort peer) {
         var join = new JoinTask(settings, peer, started.node(), started.startedAsVoter(), this::exitWithError);
-        var thread = new Thread(
-                () -> {
-                    join.run();
-                    joinEnded = true;
-                    if (!exitCode.isDone()) {
-                        join.watch();
-                    }
-                },
-                "join");
-        thread.setDaemon(true);
+        Thread thread = DaemonThreads.create("join", () -> {
+            join.run();
+            joinEnded = true;
+            if (!exitCode.isDone()) {
+                join.watch();
+            }
+        });
         joining = thread;
         thread.start();
     }

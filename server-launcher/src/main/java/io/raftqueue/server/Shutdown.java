@@ -1,5 +1,6 @@
 package io.raftqueue.server;
 
+import io.raftqueue.internal.base.lifecycle.DaemonThreads;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.client.terminal.Signals;
 import java.time.Duration;
@@ -87,18 +88,15 @@ final class Shutdown {
 
     private void closeInTime() throws InterruptedException {
         var closed = new CountDownLatch(1);
-        var closer = new Thread(
-                () -> {
-                    try {
-                        close.run();
-                    } catch (RuntimeException e) {
-                        LOG.warn("graceful shutdown failed: {}", CommandFailure.oneLine(e), e);
-                    } finally {
-                        closed.countDown();
-                    }
-                },
-                "closer");
-        closer.setDaemon(true);
+        Thread closer = DaemonThreads.create("closer", () -> {
+            try {
+                close.run();
+            } catch (RuntimeException e) {
+                LOG.warn("graceful shutdown failed: {}", CommandFailure.oneLine(e), e);
+            } finally {
+                closed.countDown();
+            }
+        });
         closer.start();
         if (!closed.await(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
             LOG.warn("still not closed after {} s: forcing exit, which loses no data", timeout.toSeconds());

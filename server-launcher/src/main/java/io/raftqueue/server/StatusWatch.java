@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.raftqueue.NodeFigure;
+import io.raftqueue.internal.base.lifecycle.DaemonThreads;
 import io.raftqueue.internal.base.text.TimeText;
 import io.raftqueue.server.client.ClusterClient;
 import io.raftqueue.server.client.MemberTexts;
@@ -51,11 +52,7 @@ final class StatusWatch {
 
     /** Runs until the process exits or stdout is closed. */
     int run() throws InterruptedException {
-        ExecutorService threads = Executors.newCachedThreadPool(task -> {
-            var thread = new Thread(task, "watch");
-            thread.setDaemon(true);
-            return thread;
-        });
+        ExecutorService threads = Executors.newCachedThreadPool(DaemonThreads.named("watch"));
         for (boolean first = true; ; first = false) {
             ObjectNode report;
             try {

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import io.raftqueue.ErrorCode;
+import io.raftqueue.internal.base.lifecycle.DaemonThreads;
 import io.raftqueue.internal.base.text.HostPort;
 import io.raftqueue.internal.base.text.ReleasedPhrase;
 import io.raftqueue.internal.base.time.Clock;
@@ -71,11 +72,7 @@ public final class NodeClient {
 
     /** Avoids the library's thread factories, which would initialize logging that a command does not need. */
     private static ScheduledExecutorService timer() {
-        var timer = new ScheduledThreadPoolExecutor(1, task -> {
-            var thread = new Thread(task, "request-deadlines");
-            thread.setDaemon(true);
-            return thread;
-        });
+        var timer = new ScheduledThreadPoolExecutor(1, DaemonThreads.named("request-deadlines"));
         timer.setRemoveOnCancelPolicy(true);
         timer.setKeepAliveTime(10, TimeUnit.SECONDS);
         timer.allowCoreThreadTimeOut(true); // a node needs the thread only while it joins

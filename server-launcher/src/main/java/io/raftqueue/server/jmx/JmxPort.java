@@ -5,6 +5,7 @@ import io.raftqueue.internal.base.access.Audit;
 import io.raftqueue.internal.base.access.Client;
 import io.raftqueue.internal.base.access.ClientRole;
 import io.raftqueue.internal.base.access.CurrentAccess;
+import io.raftqueue.internal.base.lifecycle.DaemonThreads;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
@@ -85,11 +86,8 @@ public final class JmxPort implements AutoCloseable {
                     new JMXServiceURL("rmi", null, port), settings, server, ManagementFactory.getPlatformMBeanServer());
             connector.start();
             registry.bind(ENTRY, server.toStub());
-            ScheduledExecutorService reloader = Executors.newSingleThreadScheduledExecutor(task -> {
-                var thread = new Thread(task, "jmx-access");
-                thread.setDaemon(true);
-                return thread;
-            });
+            ScheduledExecutorService reloader =
+                    Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("jmx-access"));
             var unused = reloader.scheduleWithFixedDelay(() -> reload(current), 1, 1, TimeUnit.SECONDS);
             return new JmxPort(registry, connector, reloader);
         } catch (IOException | AlreadyBoundException e) {

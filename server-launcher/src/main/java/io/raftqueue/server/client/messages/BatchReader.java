@@ -60,7 +60,7 @@ public final class BatchReader implements AutoCloseable {
         }
         current = batch;
         if (!batch.isEmpty()) {
-            keeper = LeaseKeeper.start(client, queue, batch, LEASE);
+            keeper = LeaseKeeper.start(client, queue, batch, LEASE, Thread::sleep);
         }
         return batch;
     }

@@ -1,6 +1,7 @@
 package io.raftqueue.server.client.messages;
 
 import io.raftqueue.Settlement;
+import io.raftqueue.internal.base.lifecycle.DaemonThreads;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import java.time.Duration;
 import java.util.List;
@@ -22,10 +23,6 @@ public final class LeaseKeeper implements AutoCloseable {
         this.thread = thread;
     }
 
-    static LeaseKeeper start(QueueClient client, String queue, List<Leased> batch, Duration lease) {
-        return start(client, queue, batch, lease, Thread::sleep);
-    }
-
     /** Extends after every third of the lease, so that one extension may fail. */
     public static LeaseKeeper start(
             QueueClient client, String queue, List<Leased> batch, Duration lease, Sleeper sleeper) {
@@ -37,21 +34,18 @@ public final class LeaseKeeper implements AutoCloseable {
     }
 
     static LeaseKeeper start(Extension extension, Duration lease, Sleeper sleeper) {
-        var thread = new Thread(
-                () -> {
-                    while (true) {
-                        try {
-                            sleeper.sleep(lease.toMillis() / 3);
-                            extension.run();
-                        } catch (InterruptedException closed) {
-                            return;
-                        } catch (CommandFailure e) {
-                            // There is another attempt before the leases expire, and settling reports an outage.
-                        }
-                    }
-                },
-                "leases");
-        thread.setDaemon(true);
+        Thread thread = DaemonThreads.create("leases", () -> {
+            while (true) {
+                try {
+                    sleeper.sleep(lease.toMillis() / 3);
+                    extension.run();
+                } catch (InterruptedException closed) {
+                    return;
+                } catch (CommandFailure e) {
+                    // There is another attempt before the leases expire, and settling reports an outage.
+                }
+            }
+        });
         thread.start();
         return new LeaseKeeper(thread);
     }

@@ -2,6 +2,7 @@ package io.raftqueue.server.client.work;
 
 import io.raftqueue.Settlement;
 import io.raftqueue.codec.EncodedMessage;
+import io.raftqueue.internal.base.lifecycle.DaemonThreads;
 import io.raftqueue.internal.base.text.ErrorText;
 import io.raftqueue.internal.http.json.MessageJson;
 import io.raftqueue.internal.model.spi.SizeLimit;
@@ -55,12 +56,10 @@ final class MessageProcess {
         this.storesResult = storesResult;
         this.message = message;
         this.process = process;
-        this.stderrCopier = new Thread(this::copyStderr, "stderr of " + message.id());
-        stderrCopier.setDaemon(true);
+        this.stderrCopier = DaemonThreads.create("stderr of " + message.id(), this::copyStderr);
         stderrCopier.start();
-        this.stdoutCopier =
-                new Thread(storesResult ? this::captureStdout : this::copyStdout, "stdout of " + message.id());
-        stdoutCopier.setDaemon(true);
+        this.stdoutCopier = DaemonThreads.create(
+                "stdout of " + message.id(), storesResult ? this::captureStdout : this::copyStdout);
         stdoutCopier.start();
     }
 

@@ -6,6 +6,7 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.Settlement;
 import io.raftqueue.Worker;
+import io.raftqueue.internal.base.lifecycle.DaemonThreads;
 import io.raftqueue.internal.base.text.ConsumerName;
 import io.raftqueue.internal.base.text.TimeLimits;
 import io.raftqueue.internal.base.text.TimeText;
@@ -143,11 +144,8 @@ public final class WorkCommand extends SingleQueueCommand {
     @Spec
     private @Nullable CommandSpec spec;
 
-    private final ScheduledExecutorService scheduler = Executors.newSingleThreadScheduledExecutor(task -> {
-        var thread = new Thread(task, "clock");
-        thread.setDaemon(true);
-        return thread;
-    });
+    private final ScheduledExecutorService scheduler =
+            Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("clock"));
     private final Set<MessageProcess> running = ConcurrentHashMap.newKeySet();
     private final CountDownLatch stop = new CountDownLatch(1);
 
