@@ -3,8 +3,11 @@ package io.raftqueue.internal.base.wire;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.UUID;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -181,6 +184,15 @@ public final class WireReader {
      */
     public int getCount(int min, int max, int bytesEach, String name) {
         return (int) getVarint(min, Math.max(min, Math.min(max, remaining() / bytesEach)), name);
+    }
+
+    /** Reads a {@linkplain #getCount count}, and as many elements. */
+    public <T> List<T> getList(int min, int max, int bytesEach, String name, Function<WireReader, T> element) {
+        List<T> elements = new ArrayList<>();
+        for (int left = getCount(min, max, bytesEach, name); left > 0; left--) {
+            elements.add(element.apply(this));
+        }
+        return elements;
     }
 
     public long getSigned() {

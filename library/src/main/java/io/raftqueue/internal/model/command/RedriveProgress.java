@@ -3,7 +3,6 @@ package io.raftqueue.internal.model.command;
 import io.raftqueue.internal.base.text.Name;
 import io.raftqueue.internal.base.wire.WireReader;
 import io.raftqueue.internal.base.wire.WireWriter;
-import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -109,13 +108,7 @@ public record RedriveProgress(
     }
 
     public static List<RedriveProgress> readAll(WireReader in) {
-        List<RedriveProgress> all = new ArrayList<>();
-        for (int left = in.getCount(0, StartRedrive.MAX_RUNNING + MAX_ENDED, 11, "number of redrives");
-                left > 0;
-                left--) {
-            all.add(read(in));
-        }
-        return all;
+        return in.getList(0, StartRedrive.MAX_RUNNING + MAX_ENDED, 11, "number of redrives", RedriveProgress::read);
     }
 
     static @Nullable String readOptional(WireReader in, String name) {

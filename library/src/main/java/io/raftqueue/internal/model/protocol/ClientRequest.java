@@ -153,10 +153,8 @@ public sealed interface ClientRequest {
         }
 
         private static GetOutcomes read(WireReader in) {
-            List<OutcomeLookup> lookups = new ArrayList<>();
-            for (int left = in.getCount(1, StoredOutcome.MAX_PER_REQUEST, 4, "number of lookups"); left > 0; left--) {
-                lookups.add(OutcomeLookup.read(in));
-            }
+            List<OutcomeLookup> lookups =
+                    in.getList(1, StoredOutcome.MAX_PER_REQUEST, 4, "number of lookups", OutcomeLookup::read);
             return new GetOutcomes(lookups, in.getNumber("time to wait"));
         }
     }
@@ -238,11 +236,7 @@ public sealed interface ClientRequest {
         }
 
         private static Await read(WireReader in) {
-            int count = in.getCount(1, MAX_QUEUES, 3, "number of queues");
-            List<Watch> queues = new ArrayList<>(count);
-            for (int i = 0; i < count; i++) {
-                queues.add(Watch.read(in));
-            }
+            List<Watch> queues = in.getList(1, MAX_QUEUES, 3, "number of queues", Watch::read);
             return new Await(queues, in.getNumber("time to wait"));
         }
     }
@@ -443,10 +437,7 @@ public sealed interface ClientRequest {
 
         private static RevokePolls read(WireReader in) {
             long client = in.getNumber("client");
-            List<PollId> polls = new ArrayList<>();
-            for (int left = in.getCount(1, MAX_POLLS, 2, "number of polls"); left > 0; left--) {
-                polls.add(PollId.read(in));
-            }
+            List<PollId> polls = in.getList(1, MAX_POLLS, 2, "number of polls", PollId::read);
             List<String> queues = ClientRequest.queues(in);
             if (queues.isEmpty()) {
                 throw in.malformed("it names no queue");
@@ -524,12 +515,7 @@ public sealed interface ClientRequest {
     }
 
     private static List<String> queues(WireReader in) {
-        int count = in.getCount(0, MAX_QUEUES, 2, "number of queues");
-        List<String> queues = new ArrayList<>(count);
-        for (int i = 0; i < count; i++) {
-            queues.add(queue(in));
-        }
-        return queues;
+        return in.getList(0, MAX_QUEUES, 2, "number of queues", ClientRequest::queue);
     }
 
     private static Set<StoredState> states(int bits) {

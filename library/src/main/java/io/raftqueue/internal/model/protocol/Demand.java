@@ -87,10 +87,6 @@ public record Demand(long id, Watch watch, @Nullable Lease lease, long millis) {
     }
 
     static List<Long> readIds(WireReader in, int max) {
-        List<Long> ids = new ArrayList<>();
-        for (int left = in.getCount(0, max, 1, "number of demands"); left > 0; left--) {
-            ids.add(in.getNumber("id of a demand"));
-        }
-        return ids;
+        return in.getList(0, max, 1, "number of demands", each -> each.getNumber("id of a demand"));
     }
 }
