@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Writes JSON with Jackson, escaped exactly as by {@link Json#quote(String)}. Only messages and the responses to sends
@@ -55,6 +56,13 @@ public final class JsonText {
     public static void writeFields(JsonGenerator json, Map<String, String> fields) throws IOException {
         for (Map.Entry<String, String> field : fields.entrySet()) {
             json.writeStringField(field.getKey(), field.getValue());
+        }
+    }
+
+    /** Writes a field, unless its value is null. */
+    public static void writeIfPresent(JsonGenerator json, String name, @Nullable String value) throws IOException {
+        if (value != null) {
+            json.writeStringField(name, value);
         }
     }
 

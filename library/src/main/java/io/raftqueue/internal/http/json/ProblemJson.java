@@ -19,11 +19,9 @@ public enum ProblemJson implements ErrorFormat {
             json.writeStringField("detail", error.detail());
             json.writeStringField("code", error.code());
             ErrorCause cause = error.cause();
-            if (cause != null && cause.queue() != null) {
-                json.writeStringField("queue", cause.queue());
-            }
-            if (cause != null && cause.tenant() != null) {
-                json.writeStringField("tenant", cause.tenant());
+            if (cause != null) {
+                JsonText.writeIfPresent(json, "queue", cause.queue());
+                JsonText.writeIfPresent(json, "tenant", cause.tenant());
             }
         });
         return bare.withBody("application/problem+json", body + "\n");

@@ -166,10 +166,7 @@ public record Overview(InternalNode node, StatsHistory history, HealthMonitor he
         if (load.diskRefused()) {
             json.writeBooleanField("diskRefused", true);
         }
-        String heldBackBy = health.heldBackBy(queue);
-        if (heldBackBy != null) {
-            json.writeStringField("heldBackBy", heldBackBy);
-        }
+        JsonText.writeIfPresent(json, "heldBackBy", health.heldBackBy(queue));
         if (health.usesTenants(queue)) {
             json.writeBooleanField("usesTenants", true);
         }

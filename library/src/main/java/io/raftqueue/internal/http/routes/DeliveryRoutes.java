@@ -52,7 +52,7 @@ record DeliveryRoutes(InternalNode node, QueueRoutes queues) {
     private static final Duration RELEASE_TIMEOUT = TimeLimits.MAX_LEASE;
 
     void addTo(RestRoutes routes) {
-        routes.on("POST", "/queues/{}/lease", Permission.onQueueInPath(Operation.RECEIVE), this::lease);
+        routes.on("POST", "/queues/{}/lease", Operation.RECEIVE, this::lease);
         // The handler also checks the send role for each queue that the ack sends to.
         routes.numbered(
                 "POST",
@@ -64,10 +64,9 @@ record DeliveryRoutes(InternalNode node, QueueRoutes queues) {
 
         addSettleRoute(routes, "reject", call -> Settlement.reject(call.uri().parameter("reason")), "reason");
         new LongJobRoutes(node, queues).addTo(routes);
-        routes.numbered("POST", "/queues/{}/deliveries:ack", Permission.onQueueInPath(Operation.RECEIVE), this::ackAll);
-        routes.numbered(
-                "POST", "/queues/{}/messages:requeue", Permission.onQueueInPath(Operation.MANAGE), this::requeue);
-        routes.numbered("DELETE", "/queues/{}/messages/{}", Permission.onQueueInPath(Operation.MANAGE), this::delete);
+        routes.numbered("POST", "/queues/{}/deliveries:ack", Operation.RECEIVE, this::ackAll);
+        routes.numbered("POST", "/queues/{}/messages:requeue", Operation.MANAGE, this::requeue);
+        routes.numbered("DELETE", "/queues/{}/messages/{}", Operation.MANAGE, this::delete);
     }
 
     private CompletableFuture<Response> lease(Call call) {
@@ -164,13 +163,12 @@ record DeliveryRoutes(InternalNode node, QueueRoutes queues) {
 
     private void addSettleRoute(
             RestRoutes routes, String verb, Function<Call, Settlement> settlement, String... parameters) {
-        routes.numbered(
-                "POST", "/queues/{}/deliveries/{}/" + verb, Permission.onQueueInPath(Operation.RECEIVE), call -> {
-                    Duration timeout = TimeParameters.timeout(call, parameters);
-                    Unsupported.rejectBody(call);
-                    Settlement parsed = settlement.apply(call);
-                    return settle(call, queues.queue(call, timeout), parsed);
-                });
+        routes.numbered("POST", "/queues/{}/deliveries/{}/" + verb, Operation.RECEIVE, call -> {
+            Duration timeout = TimeParameters.timeout(call, parameters);
+            Unsupported.rejectBody(call);
+            Settlement parsed = settlement.apply(call);
+            return settle(call, queues.queue(call, timeout), parsed);
+        });
     }
 
     static CompletableFuture<Response> settle(Call call, RaftQueue<EncodedMessage> queue, Settlement settlement) {

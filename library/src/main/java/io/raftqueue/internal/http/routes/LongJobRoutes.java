@@ -11,7 +11,6 @@ import io.raftqueue.internal.base.text.TimeLimits;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.Uri;
-import io.raftqueue.internal.http.auth.Permission;
 import io.raftqueue.internal.http.server.Call;
 import io.raftqueue.internal.model.spi.InternalNode;
 import io.raftqueue.internal.model.spi.JobReceipts;
@@ -22,12 +21,10 @@ import java.util.concurrent.CompletableFuture;
 record LongJobRoutes(InternalNode node, QueueRoutes queues) {
 
     void addTo(RestRoutes routes) {
-        Permission receive = Permission.onQueueInPath(Operation.RECEIVE);
-        routes.numbered("POST", "/queues/{}/deliveries/{}/progress", receive, this::progress);
-        routes.numbered("POST", "/queues/{}/deliveries/{}/extend", receive, this::extend);
-        routes.numbered("POST", "/queues/{}/deliveries/{}/release", receive, this::release);
-        routes.numbered(
-                "POST", "/queues/{}/messages/{}/cancel", Permission.onQueueInPath(Operation.CANCEL), this::cancel);
+        routes.numbered("POST", "/queues/{}/deliveries/{}/progress", Operation.RECEIVE, this::progress);
+        routes.numbered("POST", "/queues/{}/deliveries/{}/extend", Operation.RECEIVE, this::extend);
+        routes.numbered("POST", "/queues/{}/deliveries/{}/release", Operation.RECEIVE, this::release);
+        routes.numbered("POST", "/queues/{}/messages/{}/cancel", Operation.CANCEL, this::cancel);
     }
 
     private CompletableFuture<Response> progress(Call call) {

@@ -30,9 +30,8 @@ record OperatorRoutes(InternalNode node, QueueRoutes queues) {
                 "/queues/{}/dead/{}/requeue",
                 Permission.onQueueInPath(Operation.MANAGE).withPayload(),
                 this::requeueEdited);
-        routes.numbered(
-                "POST", "/queues/{}/messages/{}/release", Permission.onQueueInPath(Operation.MANAGE), this::release);
-        routes.read("/queues/{}/consumers", Permission.onQueueInPath(Operation.BROWSE), this::consumers);
+        routes.numbered("POST", "/queues/{}/messages/{}/release", Operation.MANAGE, this::release);
+        routes.read("/queues/{}/consumers", Operation.BROWSE, this::consumers);
     }
 
     private CompletableFuture<Response> requeueEdited(Call call) {
@@ -103,12 +102,8 @@ record OperatorRoutes(InternalNode node, QueueRoutes queues) {
     }
 
     private static void write(JsonGenerator json, ConsumerStatus consumer) throws IOException {
-        if (consumer.name() != null) {
-            json.writeStringField("name", consumer.name());
-        }
-        if (consumer.member() != null) {
-            json.writeStringField("member", consumer.member());
-        }
+        JsonText.writeIfPresent(json, "name", consumer.name());
+        JsonText.writeIfPresent(json, "member", consumer.member());
         json.writeNumberField("leased", consumer.leased());
         json.writeStringField("firstId", Long.toString(consumer.firstId()));
     }

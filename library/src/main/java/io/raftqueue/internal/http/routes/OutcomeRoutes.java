@@ -9,7 +9,6 @@ import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.ResponseBuffer;
 import io.raftqueue.internal.http.Uri;
-import io.raftqueue.internal.http.auth.Permission;
 import io.raftqueue.internal.http.json.MessageJson;
 import io.raftqueue.internal.http.json.PayloadMode;
 import io.raftqueue.internal.http.server.Call;
@@ -25,8 +24,8 @@ record OutcomeRoutes(InternalNode node, QueueRoutes queues) {
     }
 
     void addTo(RestRoutes routes) {
-        routes.read("/queues/{}/messages/{}/outcome", Permission.onQueueInPath(Operation.BROWSE), this::byId);
-        routes.read("/queues/{}/messages:outcome", Permission.onQueueInPath(Operation.BROWSE), this::byKey);
+        routes.read("/queues/{}/messages/{}/outcome", Operation.BROWSE, this::byId);
+        routes.read("/queues/{}/messages:outcome", Operation.BROWSE, this::byKey);
     }
 
     private CompletableFuture<Response> byId(Call call) {

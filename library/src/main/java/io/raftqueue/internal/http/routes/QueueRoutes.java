@@ -63,18 +63,18 @@ record QueueRoutes(InternalNode node, Executor blocking, QueueReports reports) {
 
     void addTo(RestRoutes routes) {
         routes.read("/queues", Permission.onAnyQueue(BROWSE), this::list);
-        routes.read("/queues/{}", Permission.onQueueInPath(Operation.BROWSE), this::show);
-        routes.on("PUT", "/queues/{}", Permission.onQueueInPath(Operation.CONFIGURE), this::configure);
-        routes.on("DELETE", "/queues/{}", Permission.onQueueInPath(Operation.MANAGE), this::delete);
+        routes.read("/queues/{}", Operation.BROWSE, this::show);
+        routes.on("PUT", "/queues/{}", Operation.CONFIGURE, this::configure);
+        routes.on("DELETE", "/queues/{}", Operation.MANAGE, this::delete);
         new SendRoutes(node, this).addTo(routes);
-        routes.on("POST", "/queues/{}/receive", Permission.onQueueInPath(Operation.RECEIVE), this::receive);
-        routes.read("/queues/{}/messages", Permission.onQueueInPath(Operation.BROWSE), this::browse);
-        routes.numbered("DELETE", "/queues/{}/messages", Permission.onQueueInPath(Operation.MANAGE), this::purge);
+        routes.on("POST", "/queues/{}/receive", Operation.RECEIVE, this::receive);
+        routes.read("/queues/{}/messages", Operation.BROWSE, this::browse);
+        routes.numbered("DELETE", "/queues/{}/messages", Operation.MANAGE, this::purge);
         new DeliveryRoutes(node, this).addTo(routes);
         new SearchRoutes(node, this, new ScanPacer(Clock.SYSTEM, blocking, MessageScan.SLICE)).addTo(routes);
         new OperatorRoutes(node, this).addTo(routes);
         new RedriveRoutes(node, this).addTo(routes);
-        new TenantRoutes(node, this).addTo(routes);
+        new TenantRoutes(this).addTo(routes);
         new OutcomeRoutes(node, this).addTo(routes);
     }
 
@@ -104,6 +104,12 @@ record QueueRoutes(InternalNode node, Executor blocking, QueueReports reports) {
         return Problem.NOT_FOUND.reject(
                 ErrorCause.of(ErrorCode.NO_SUCH_QUEUE, queue),
                 ReleasedPhrase.NO_SUCH_QUEUE + " " + queue + ": the first send, or PUT, creates it");
+    }
+
+    void checkExists(String queue) {
+        if (node.queueStats(queue) == null) {
+            throw noSuchQueue(queue);
+        }
     }
 
     /** Returns the content type of a request whose body is a payload. */

@@ -8,7 +8,6 @@ import io.raftqueue.internal.base.text.RedriveLimits;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.Uri;
-import io.raftqueue.internal.http.auth.Permission;
 import io.raftqueue.internal.http.json.JsonText;
 import io.raftqueue.internal.http.server.Call;
 import io.raftqueue.internal.model.command.Feature;
@@ -22,9 +21,9 @@ import java.util.concurrent.CompletableFuture;
 /** The routes that start, list and cancel redrives. */
 record RedriveRoutes(InternalNode node, QueueRoutes queues) {
     void addTo(RestRoutes routes) {
-        routes.numbered("POST", "/queues/{}/redrives", Permission.onQueueInPath(Operation.MANAGE), this::start);
-        routes.read("/queues/{}/redrives", Permission.onQueueInPath(Operation.BROWSE), this::list);
-        routes.on("POST", "/queues/{}/redrives/{}/cancel", Permission.onQueueInPath(Operation.MANAGE), this::cancel);
+        routes.numbered("POST", "/queues/{}/redrives", Operation.MANAGE, this::start);
+        routes.read("/queues/{}/redrives", Operation.BROWSE, this::list);
+        routes.on("POST", "/queues/{}/redrives/{}/cancel", Operation.MANAGE, this::cancel);
     }
 
     private CompletableFuture<Response> start(Call call) {
@@ -38,7 +37,7 @@ record RedriveRoutes(InternalNode node, QueueRoutes queues) {
                 timeout,
                 queue -> respond(202, node.startRedrive(queue, options, other -> {
                     Operation.MANAGE.authorize(call.principal()::check, queue.name(), other);
-                    checkExists(queue.name());
+                    queues.checkExists(queue.name());
                 })));
     }
 
@@ -60,7 +59,7 @@ record RedriveRoutes(InternalNode node, QueueRoutes queues) {
         Duration timeout = TimeParameters.timeout(call);
         return queues.runBlocking(queues.queue(call, timeout), timeout, queue -> {
             List<RedriveStatus> redrives = queue.deadLetters().redrives();
-            checkExists(queue.name());
+            queues.checkExists(queue.name());
             String body = JsonText.object(json -> {
                 json.writeBooleanField("supported", node.owns(queue) && node.supports(Feature.REDRIVES));
                 JsonText.writeObjects(json, "redrives", redrives, RedriveRoutes::write);
@@ -83,12 +82,6 @@ record RedriveRoutes(InternalNode node, QueueRoutes queues) {
         });
     }
 
-    private void checkExists(String queue) {
-        if (node.queueStats(queue) == null) {
-            throw QueueRoutes.noSuchQueue(queue);
-        }
-    }
-
     private static Response respond(int code, RedriveStatus status) {
         return Response.json(code, JsonText.object(json -> write(json, status)));
     }
@@ -96,15 +89,9 @@ record RedriveRoutes(InternalNode node, QueueRoutes queues) {
     private static void write(JsonGenerator json, RedriveStatus status) throws IOException {
         json.writeStringField("id", Long.toString(status.id()));
         json.writeStringField("state", status.state().name().toLowerCase(Locale.ROOT));
-        if (status.reason() != null) {
-            json.writeStringField("reason", status.reason());
-        }
-        if (status.error() != null) {
-            json.writeStringField("error", status.error());
-        }
-        if (status.target() != null) {
-            json.writeStringField("to", status.target());
-        }
+        JsonText.writeIfPresent(json, "reason", status.reason());
+        JsonText.writeIfPresent(json, "error", status.error());
+        JsonText.writeIfPresent(json, "to", status.target());
         json.writeNumberField("rate", status.rate());
         json.writeStringField("startedAt", status.startedAt().toString());
         json.writeNumberField("total", status.total());

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.http.routes;
 
+import io.raftqueue.internal.base.access.Operation;
 import io.raftqueue.internal.http.auth.Permission;
 import io.raftqueue.internal.http.json.ProblemJson;
 import io.raftqueue.internal.http.server.Call;
@@ -28,8 +29,17 @@ record RestRoutes(Routes routes, InternalNode node) {
         on("HEAD", path, permission, handler, traits);
     }
 
+    /** Like the overload with a permission, for an operation on the queue in the path. */
+    void read(String path, Operation operation, Call.Handler handler) {
+        read(path, Permission.onQueueInPath(operation), handler);
+    }
+
     void on(String method, String path, Permission permission, Call.Handler handler, Route.Trait... traits) {
         on(method, path, permission, bodyLimit(), handler, traits);
+    }
+
+    void on(String method, String path, Operation operation, Call.Handler handler) {
+        on(method, path, Permission.onQueueInPath(operation), handler);
     }
 
     void on(
@@ -57,6 +67,10 @@ record RestRoutes(Routes routes, InternalNode node) {
     /** Adds a route whose handler deduplicates a {@link NumberedRequest}. All other routes reject numbered requests. */
     void numbered(String method, String path, Permission permission, Call.Handler handler) {
         numbered(method, path, permission, bodyLimit(), handler);
+    }
+
+    void numbered(String method, String path, Operation operation, Call.Handler handler) {
+        numbered(method, path, Permission.onQueueInPath(operation), handler);
     }
 
     void numbered(String method, String path, Permission permission, int bodyLimit, Call.Handler handler) {

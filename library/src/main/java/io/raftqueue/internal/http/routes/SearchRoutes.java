@@ -10,7 +10,6 @@ import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.ResponseBuffer;
 import io.raftqueue.internal.http.Uri;
-import io.raftqueue.internal.http.auth.Permission;
 import io.raftqueue.internal.http.json.JsonText;
 import io.raftqueue.internal.http.json.MessageJson;
 import io.raftqueue.internal.http.json.PayloadMode;
@@ -45,20 +44,12 @@ record SearchRoutes(InternalNode node, QueueRoutes queues, ScanPacer pacer) {
 
     void addTo(RestRoutes routes) {
 
-        routes.read("/queues/{}/messages/{}", Permission.onQueueInPath(Operation.BROWSE), this::get);
-        routes.read("/queues/{}/messages:find", Permission.onQueueInPath(Operation.BROWSE), this::find);
-        routes.read("/queues/{}/messages:search", Permission.onQueueInPath(Operation.BROWSE), this::search);
-        routes.read("/queues/{}/errors", Permission.onQueueInPath(Operation.BROWSE), this::errors);
-        routes.on(
-                "POST",
-                "/queues/{}/dead-letters:requeue",
-                Permission.onQueueInPath(Operation.MANAGE),
-                call -> change(call, true));
-        routes.on(
-                "POST",
-                "/queues/{}/dead-letters:delete",
-                Permission.onQueueInPath(Operation.MANAGE),
-                call -> change(call, false));
+        routes.read("/queues/{}/messages/{}", Operation.BROWSE, this::get);
+        routes.read("/queues/{}/messages:find", Operation.BROWSE, this::find);
+        routes.read("/queues/{}/messages:search", Operation.BROWSE, this::search);
+        routes.read("/queues/{}/errors", Operation.BROWSE, this::errors);
+        routes.on("POST", "/queues/{}/dead-letters:requeue", Operation.MANAGE, call -> change(call, true));
+        routes.on("POST", "/queues/{}/dead-letters:delete", Operation.MANAGE, call -> change(call, false));
     }
 
     private CompletableFuture<Response> get(Call call) {

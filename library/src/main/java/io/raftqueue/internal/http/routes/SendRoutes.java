@@ -41,7 +41,7 @@ record SendRoutes(InternalNode node, QueueRoutes queues) {
 
     void addTo(RestRoutes routes) {
         int batchLimit = Math.max(SizeLimit.MAX_BATCH_BYTES, routes.bodyLimit());
-        routes.numbered("POST", "/queues/{}/messages", Permission.onQueueInPath(Operation.SEND), this::send);
+        routes.numbered("POST", "/queues/{}/messages", Operation.SEND, this::send);
         routes.numbered(
                 "POST",
                 "/queues/{}/messages:batch",
@@ -51,7 +51,7 @@ record SendRoutes(InternalNode node, QueueRoutes queues) {
         // The handler checks the send role for each queue.
         routes.numbered("POST", "/messages", Permission.onAnyQueue(SEND), batchLimit, this::sendToSeveral);
         // A client that may send can also replace a message of any name, so cancelling needs no further role.
-        routes.numbered("POST", "/queues/{}/messages:cancel", Permission.onQueueInPath(Operation.SEND), this::cancel);
+        routes.numbered("POST", "/queues/{}/messages:cancel", Operation.SEND, this::cancel);
     }
 
     /**

@@ -24,21 +24,18 @@ import java.util.concurrent.CompletableFuture;
 record SubscriptionRoutes(InternalNode node, QueueRoutes queues, AccessControl accessControl) {
     void addTo(RestRoutes routes) {
         Permission subscribe = Permission.onQueueInPath(Operation.SUBSCRIBE).auditedByHandler();
-        routes.read("/queues/{}/subscriptions", Permission.onQueueInPath(Operation.BROWSE), this::list);
-        routes.read("/queues/{}/subscriptions/{}", Permission.onQueueInPath(Operation.BROWSE), this::show);
+        routes.read("/queues/{}/subscriptions", Operation.BROWSE, this::list);
+        routes.read("/queues/{}/subscriptions/{}", Operation.BROWSE, this::show);
         routes.on("PUT", "/queues/{}/subscriptions/{}", subscribe, this::put);
         routes.on("DELETE", "/queues/{}/subscriptions/{}", subscribe, this::delete);
-        routes.on(
-                "POST", "/queues/{}/subscriptions:convert", Permission.onQueueInPath(Operation.CONVERT), this::convert);
+        routes.on("POST", "/queues/{}/subscriptions:convert", Operation.CONVERT, this::convert);
     }
 
     private CompletableFuture<Response> list(Call call) {
         Duration timeout = TimeParameters.timeout(call);
         return queues.runBlocking(queues.queue(call, timeout), timeout, topic -> {
             List<SubscriptionStatus> all = topic.subscriptions();
-            if (node.queueStats(topic.name()) == null) {
-                throw QueueRoutes.noSuchQueue(topic.name());
-            }
+            queues.checkExists(topic.name());
             TopicStats counts = node.topic(topic.name());
             return ok(json -> {
                 json.writeNumberField("published", counts.published());

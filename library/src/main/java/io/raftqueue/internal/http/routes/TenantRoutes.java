@@ -4,23 +4,21 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import io.raftqueue.TenantStatus;
 import io.raftqueue.internal.base.access.Operation;
 import io.raftqueue.internal.http.Response;
-import io.raftqueue.internal.http.auth.Permission;
 import io.raftqueue.internal.http.json.JsonText;
 import io.raftqueue.internal.http.server.Call;
 import io.raftqueue.internal.model.command.TenantStats;
-import io.raftqueue.internal.model.spi.InternalNode;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** The routes that list the tenants of a queue, and purge one. */
-record TenantRoutes(InternalNode node, QueueRoutes queues) {
+record TenantRoutes(QueueRoutes queues) {
     private static final int DEFAULT_LIMIT = 100;
 
     void addTo(RestRoutes routes) {
-        routes.read("/queues/{}/tenants", Permission.onQueueInPath(Operation.BROWSE), this::list);
-        routes.on("DELETE", "/queues/{}/tenants/{}", Permission.onQueueInPath(Operation.MANAGE), this::purge);
+        routes.read("/queues/{}/tenants", Operation.BROWSE, this::list);
+        routes.on("DELETE", "/queues/{}/tenants/{}", Operation.MANAGE, this::purge);
     }
 
     private CompletableFuture<Response> list(Call call) {
@@ -28,7 +26,7 @@ record TenantRoutes(InternalNode node, QueueRoutes queues) {
         int limit = call.uri().number("limit", 1, TenantStats.MAX_LISTED, DEFAULT_LIMIT);
         return queues.runBlocking(queues.queue(call, timeout), timeout, queue -> {
             List<TenantStatus> tenants = queue.tenants(limit);
-            checkExists(queue.name());
+            queues.checkExists(queue.name());
             String body = JsonText.object(json -> JsonText.writeObjects(json, "tenants", tenants, TenantRoutes::write));
             return Response.json(200, body).with("Cache-Control", "no-store");
         });
@@ -41,15 +39,9 @@ record TenantRoutes(InternalNode node, QueueRoutes queues) {
         String tenant = call.uri().path().get(3);
         return queues.runBlocking(queues.queue(call, timeout), timeout, queue -> {
             long purged = queue.purgeTenant(tenant);
-            checkExists(queue.name());
+            queues.checkExists(queue.name());
             return Response.json(200, JsonText.count("purged", purged));
         });
-    }
-
-    private void checkExists(String queue) {
-        if (node.queueStats(queue) == null) {
-            throw QueueRoutes.noSuchQueue(queue);
-        }
     }
 
     private static void write(JsonGenerator json, TenantStatus tenant) throws IOException {
@@ -59,11 +51,7 @@ record TenantRoutes(InternalNode node, QueueRoutes queues) {
         json.writeNumberField("delayed", tenant.delayed());
         json.writeNumberField("dead", tenant.dead());
         json.writeStringField("oldestAge", tenant.oldestAge().toMillis() + "ms");
-        if (tenant.throttledBy() != null) {
-            json.writeStringField("throttledBy", tenant.throttledBy());
-        }
-        if (tenant.refusedBy() != null) {
-            json.writeStringField("refusedBy", tenant.refusedBy());
-        }
+        JsonText.writeIfPresent(json, "throttledBy", tenant.throttledBy());
+        JsonText.writeIfPresent(json, "refusedBy", tenant.refusedBy());
     }
 }
