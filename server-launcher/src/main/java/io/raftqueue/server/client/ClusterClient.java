@@ -270,11 +270,16 @@ public final class ClusterClient {
          * @throws CommandFailure if the request was rejected, or no server responded
          */
         public JsonNode json() throws InterruptedException {
+            return successful().json();
+        }
+
+        /** Sends the request, and fails the command unless the response is a success. */
+        public NodeClient.Response successful() throws InterruptedException {
             NodeClient.Response response = execute();
             if (!response.isSuccess()) {
                 throw toFailure(response);
             }
-            return response.json();
+            return response;
         }
 
         /**

@@ -3,7 +3,6 @@ package io.raftqueue.internal.base.text;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -39,11 +38,7 @@ public final class TextFile {
      */
     public static String text(byte[] bytes) throws IOException {
         TextInput in = TextInput.openDocument(new ByteArrayInputStream(bytes), UTF_8);
-        var out = new ByteArrayOutputStream(bytes.length);
-        for (int next = in.read(); next >= 0; next = in.read()) {
-            out.write(next);
-        }
-        return out.toString(UTF_8);
+        return new String(in.readAll(), UTF_8);
     }
 
     /** Whether this part of a file's text had bytes that are not UTF-8. */

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_16BE;
 import static java.nio.charset.StandardCharsets.UTF_16LE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -196,6 +197,15 @@ public final class TextInput {
             length = needed;
         }
         return length == bytes.length ? bytes : Arrays.copyOf(bytes, length);
+    }
+
+    /** Returns the rest of the input, as {@link #read} would. */
+    public byte[] readAll() throws IOException {
+        var out = new ByteArrayOutputStream();
+        for (int next = read(); next >= 0; next = read()) {
+            out.write(next);
+        }
+        return out.toByteArray();
     }
 
     /**

@@ -86,16 +86,9 @@ public final class MembersCommand implements Callable<Integer> {
             throws InterruptedException {
         HostPort raft = OptionValue.address("HOST:PORT", address, HostPort.Use.CONNECT);
         ClusterClient cluster = serverOptions.connect().skipUnresponsive();
-        ClusterClient.Request join = cluster.post("/join").idempotent();
-        NodeClient.Response response = join.body(JsonNodeFactory.instance
-                        .objectNode()
-                        .put("id", id)
-                        .put("address", raft.toString())
-                        .toString())
-                .execute();
-        if (!response.isSuccess()) {
-            throw join.toFailure(response);
-        }
+        JsonNode body = JsonNodeFactory.instance.objectNode().put("id", id).put("address", raft.toString());
+        NodeClient.Response response =
+                cluster.post("/join").idempotent().body(body.toString()).successful();
         String outcome = response.status() != 202
                 ? " is a member with a vote"
                 : cluster.get(MEMBERS).json().has("voters")

@@ -17,7 +17,6 @@ import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.client.terminal.Confirmation;
 import io.raftqueue.server.client.terminal.Output;
 import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -58,14 +57,10 @@ public final class MessageCommands {
         /** Sends the request, and prints the result as a JSON field or as a sentence. */
         int execute(ClusterClient.Request request, String field, String outcome) throws InterruptedException {
             var unused = request.json();
-            Output out = server.output();
-            out.printResult(
-                    out.isJson()
-                            ? JsonNodeFactory.instance
-                                    .objectNode()
-                                    .put(field, 1)
-                                    .toString()
-                            : "message " + id + " " + outcome);
+            server.output()
+                    .printResult(
+                            JsonNodeFactory.instance.objectNode().put(field, 1).toString(),
+                            "message " + id + " " + outcome);
             return 0;
         }
     }
@@ -161,12 +156,8 @@ public final class MessageCommands {
 
         /** Editors on Windows add a byte order mark or save as UTF-16, which would turn corrected JSON into bytes. */
         private static byte[] toUtf8(byte[] marked) throws IOException {
-            TextInput in = TextInput.open(new ByteArrayInputStream(marked), StandardCharsets.UTF_8);
-            var out = new ByteArrayOutputStream(marked.length);
-            for (int next = in.read(); next >= 0; next = in.read()) {
-                out.write(next);
-            }
-            return out.toByteArray();
+            return TextInput.open(new ByteArrayInputStream(marked), StandardCharsets.UTF_8)
+                    .readAll();
         }
     }
 
@@ -250,8 +241,7 @@ public final class MessageCommands {
             if (result == CancelResult.GONE || result == CancelResult.DEAD) {
                 throw CommandFailure.notFound(CancelText.of(queue, id, result));
             }
-            Output out = server.output();
-            out.printResult(out.isJson() ? response.toString() : CancelText.of(queue, id, result));
+            server.output().printResult(response.toString(), CancelText.of(queue, id, result));
             return 0;
         }
 
@@ -268,11 +258,9 @@ public final class MessageCommands {
                         : "";
                 throw CommandFailure.notFound("no message named " + name + " is waiting in " + queue + leased + byId);
             }
-            Output out = server.output();
-            out.printResult(
-                    out.isJson()
-                            ? result.toString()
-                            : "message " + result.path("id").asText() + " is cancelled" + leased);
+            server.output()
+                    .printResult(
+                            result.toString(), "message " + result.path("id").asText() + " is cancelled" + leased);
             return 0;
         }
     }

@@ -50,7 +50,7 @@ public final class QueueCommands {
 
     private static void print(Output out, String done, String name, long number) {
         var json = JsonNodeFactory.instance.objectNode().put(name, number);
-        out.printResult(out.isJson() ? json.toString() : number + " " + done);
+        out.printResult(json.toString(), number + " " + done);
     }
 
     /** Lists all queues with their stats. */

@@ -96,10 +96,7 @@ public final class SubscriptionCommands {
                     var unused =
                             client.put(path(subscription.queue())).body(body).json();
                 }
-                out.printResult(
-                        out.isJson()
-                                ? body
-                                : subscription.queue() + " subscribes to " + topic + ": " + describe(subscription));
+                out.printResult(body, subscription.queue() + " subscribes to " + topic + ": " + describe(subscription));
             }
             return 0;
         }

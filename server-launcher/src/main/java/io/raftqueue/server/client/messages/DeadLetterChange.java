@@ -4,7 +4,6 @@ import io.raftqueue.server.client.ClusterClient;
 import io.raftqueue.server.client.ServerOptions;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.client.terminal.Confirmation;
-import io.raftqueue.server.client.terminal.Output;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -97,8 +96,7 @@ public record DeadLetterChange(ServerOptions server, Confirmation question, Stri
     }
 
     private int report(String verb, long count) {
-        Output out = server.output();
-        out.printResult(out.isJson() ? "{\"" + verb + "\":" + count + "}" : count + " dead letters " + verb);
+        server.output().printResult("{\"" + verb + "\":" + count + "}", count + " dead letters " + verb);
         return count == 0 ? CommandFailure.NOT_FOUND : 0;
     }
 }

@@ -2,7 +2,6 @@ package io.raftqueue.server.client.messages;
 
 import io.raftqueue.internal.base.text.ErrorPattern;
 import io.raftqueue.server.client.ClusterClient;
-import io.raftqueue.server.client.NodeClient;
 import io.raftqueue.server.client.ServerOptions;
 import io.raftqueue.server.client.SingleQueueCommand;
 import io.raftqueue.server.client.terminal.CommandFailure;
@@ -208,12 +207,8 @@ public final class PeekCommand extends SingleQueueCommand.WithLimit {
         }
 
         List<ReceivedMessage> from(long id, int limit) throws InterruptedException {
-            ClusterClient.Request request = client.get(path + "from=" + id + "&limit=" + limit);
-            NodeClient.Response response = request.execute();
-            if (!response.isSuccess()) {
-                throw request.toFailure(response);
-            }
-            return ReceivedMessage.of(response);
+            return ReceivedMessage.of(
+                    client.get(path + "from=" + id + "&limit=" + limit).successful());
         }
 
         /** Prints up to {@code max} messages. Returns whether there were any. */

@@ -163,12 +163,9 @@ final class PlainRoutesClient implements QueueClient {
             Duration slice = last ? remaining : MAX_WAIT;
             String query = "?max=" + max + "&wait=" + millis(slice) + "&lease=" + millis(lease);
             // Not retried after a lost response, because the next messages would overtake those in it.
-            ClusterClient.Request request =
-                    once.post(ClusterClient.queue(queue) + "/lease" + query).extendTimeout(slice);
-            NodeClient.Response response = request.execute();
-            if (!response.isSuccess()) {
-                throw request.toFailure(response);
-            }
+            NodeClient.Response response = once.post(ClusterClient.queue(queue) + "/lease" + query)
+                    .extendTimeout(slice)
+                    .successful();
             List<Leased> leased =
                     ReceivedMessage.of(response).stream().map(Leased::of).toList();
             if (last || !leased.isEmpty()) {

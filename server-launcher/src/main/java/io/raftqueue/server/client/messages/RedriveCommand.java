@@ -99,8 +99,7 @@ public final class RedriveCommand extends SingleQueueCommand {
     }
 
     private void print(JsonNode status) {
-        Output out = server.output();
-        out.printResult(out.isJson() ? status.toString() : Redrives.summary(status));
+        server.output().printResult(status.toString(), Redrives.summary(status));
     }
 
     private int list(Redrives redrives) throws InterruptedException {

@@ -283,7 +283,7 @@ public final class SendCommand implements Callable<Integer> {
         Output out = server.output();
         String json = name == null ? "{\"id\":\"" + result.id() + "\"}" : SendResultJson.of(result);
         if (!wait.isSet()) {
-            out.printResult(out.isJson() ? json : Long.toString(result.id()));
+            out.printResult(json, Long.toString(result.id()));
         }
         switch (result.status()) {
             case STORED -> {}
@@ -409,8 +409,7 @@ public final class SendCommand implements Callable<Integer> {
             throw CommandFailure.runtime(unreadable + ": correct or remove it; " + progressText());
         }
         warnings.finish(lines.hasMixedLineEnds());
-        Output out = server.output();
-        out.printResult(out.isJson() ? JsonText.count("sent", sent) : sent + " messages sent");
+        server.output().printResult(JsonText.count("sent", sent), sent + " messages sent");
         if (duplicates > 0) {
             warn(duplicates + " of them were not stored, because they were already sent with their keys");
         }

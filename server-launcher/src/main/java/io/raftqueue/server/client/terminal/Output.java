@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 
 /**
- * Prints results as tables on a terminal and as JSON lines otherwise. If the reader closes the pipe, as {@code header}
+ * Prints results as tables on a terminal and as JSON lines otherwise. If the reader closes the pipe, as {@code head}
  * does, the command ends silently.
  */
 public final class Output {
@@ -173,6 +173,11 @@ public final class Output {
                 System.err.println("the operation succeeded, but " + CommandFailure.oneLine(e) + ": " + line);
             }
         }
+    }
+
+    /** {@linkplain #printResult(String) Prints} one of the two forms of a result. */
+    public void printResult(String asJson, String asText) {
+        printResult(json ? asJson : asText);
     }
 
     /**
