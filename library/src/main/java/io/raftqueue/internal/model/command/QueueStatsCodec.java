@@ -122,7 +122,8 @@ public final class QueueStatsCodec {
                 List.of(),
                 otherNumbers.contains(TOPIC_MARKER)
                         ? TopicStats.unlisted(otherNumbers.contains(SKIPPED_DELAY_MARKER))
-                        : TopicStats.NONE);
+                        : TopicStats.NONE,
+                OutcomeStats.NONE);
     }
 
     /** Without its tokens, a rate limit would seem to be exhausted. See {@link #blockedForVersion1}. */

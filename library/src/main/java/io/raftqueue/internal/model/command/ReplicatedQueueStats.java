@@ -66,44 +66,6 @@ public record ReplicatedQueueStats(
     /** The limit that a state starts with, until it reaches level 8. */
     public static final int DEFAULT_MAX_QUEUES = 1_000;
 
-    /** Creates stats without outcomes. */
-    public ReplicatedQueueStats(
-            String name,
-            long uid,
-            long depth,
-            long bytes,
-            long headId,
-            long nextId,
-            long headSentAtMillis,
-            long taken,
-            long purged,
-            long putBack,
-            long refused,
-            Deliveries deliveries,
-            Settings settings,
-            QueueMetadata metadata,
-            List<RedriveProgress> redrives,
-            TopicStats topic) {
-        this(
-                name,
-                uid,
-                depth,
-                bytes,
-                headId,
-                nextId,
-                headSentAtMillis,
-                taken,
-                purged,
-                putBack,
-                refused,
-                deliveries,
-                settings,
-                metadata,
-                redrives,
-                topic,
-                OutcomeStats.NONE);
-    }
-
     /** Returns the stats of a queue that a send is about to create. It has no uid yet. */
     public static ReplicatedQueueStats ofNewQueue(String name) {
         return new ReplicatedQueueStats(
@@ -122,7 +84,8 @@ public record ReplicatedQueueStats(
                 Settings.INITIAL,
                 QueueMetadata.NONE,
                 List.of(),
-                TopicStats.NONE);
+                TopicStats.NONE,
+                OutcomeStats.NONE);
     }
 
     /**

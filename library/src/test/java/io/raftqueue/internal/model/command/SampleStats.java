@@ -30,6 +30,7 @@ public final class SampleStats {
                 settings,
                 QueueMetadata.NONE,
                 List.of(),
-                TopicStats.NONE);
+                TopicStats.NONE,
+                OutcomeStats.NONE);
     }
 }
