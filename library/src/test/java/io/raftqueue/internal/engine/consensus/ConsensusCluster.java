@@ -24,7 +24,7 @@ public final class ConsensusCluster implements EngineCluster {
     /** Creates and starts a cluster of {@code size} voters. */
     public ConsensusCluster(long seed, int size) {
         cluster = new SimulatedCluster(seed, SimulatedEngine.DIRECT, SimulatedCluster.smallOptions());
-        cluster.bootstrap(size);
+        cluster.bootstrap(size, 0);
         observedIndex = new long[size];
         starts = new int[size];
         Arrays.fill(starts, 1);

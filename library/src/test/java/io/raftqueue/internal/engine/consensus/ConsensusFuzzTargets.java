@@ -1,8 +1,9 @@
 package io.raftqueue.internal.engine.consensus;
 
+import static io.raftqueue.internal.engine.consensus.RaftMessageCodecTest.decode;
+import static io.raftqueue.internal.engine.consensus.RaftMessageCodecTest.encode;
+
 import io.raftqueue.fuzz.FuzzTarget;
-import io.raftqueue.internal.base.wire.WireReader;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -13,9 +14,6 @@ public final class ConsensusFuzzTargets {
     private ConsensusFuzzTargets() {}
 
     public static Map<String, Supplier<FuzzTarget>> all() {
-        List<byte[]> messages = RaftMessageCodecTest.messages()
-                .map(a -> HexFormat.of().parseHex((String) a.get()[1]))
-                .toList();
         UUID cluster = new UUID(1, 2);
         byte[] configuration = InternalEntryCodec.encode(new Configuration(
                 cluster,
@@ -25,9 +23,8 @@ public final class ConsensusFuzzTargets {
         return Map.of(
                 "raft-message",
                 () -> FuzzTarget.codec(
-                        messages,
-                        bytes -> RaftMessageCodec.encodeParts(RaftMessageCodec.decode(new WireReader("message", bytes)))
-                                .join(),
+                        RaftMessageCodecTest.goldenBytes(),
+                        bytes -> encode(decode(bytes)),
                         IllegalArgumentException.class),
                 "internal-entry",
                 () -> FuzzTarget.codec(

@@ -6,46 +6,9 @@ import io.raftqueue.internal.engine.consensus.ConfigurationRejectedException.Rea
 import java.util.List;
 
 /** Scenarios for durability, full disks, cluster time and snapshots. */
-final class DurabilityScenarios {
-    static final List<RaftScenario> ALL = List.of(
-            new RaftScenario(
-                    "durable",
-                    "the leader's own copy counts only once it is durable",
-                    r -> leaderCountsOnlyWhenDurable(r)),
-            new RaftScenario("durable", "a follower acknowledges only durable entries", r -> ackWhenDurable(r)),
-            new RaftScenario(
-                    "room",
-                    "a follower with a full disk appends nothing, and resumes when space is freed",
-                    r -> followerDiskFull(r)),
-            new RaftScenario(
-                    "room",
-                    "a follower no longer reports a full disk once a snapshot has caught it up",
-                    r -> snapshotClearsDiskFull(r)),
-            new RaftScenario(
-                    "room",
-                    "a leader with a full disk transfers leadership, appends nothing, and loses nothing",
-                    r -> leaderDiskFull(r)),
-            new RaftScenario(
-                    "room",
-                    "a configuration change rejected for lack of space does not take effect with the next" + " one",
-                    r -> changeRejectedOnFullDisk(r)),
-            new RaftScenario(
-                    "time", "cluster time continues across a failover and never goes backwards", r -> clusterTime(r)),
-            new RaftScenario(
-                    "time",
-                    "time that passed while a leader was suspended does not expire newer leases",
-                    r -> suspendedLeaderTime(r)),
-            new RaftScenario(
-                    "paper 7",
-                    "a follower behind the compacted log gets a snapshot, and stale snapshots are ignored",
-                    r -> snapshot(r)));
-
-    private DurabilityScenarios() {}
-
-    private static void leaderCountsOnlyWhenDurable(SimulatedEngine engine) {
-        SimulatedCluster c = SimulatedCluster.of(3, engine);
-        SimulatedServer a = c.server(0);
-        SimulatedServer b = c.server(1);
+final class DurabilityScenarios extends Scenarios {
+    @Proves(row = "durable", that = "the leader's own copy counts only once it is durable")
+    void leaderCountsOnlyWhenDurable() {
         c.elect(a);
         long x = c.propose(a);
         c.deliverOne(0, 1);
@@ -61,10 +24,8 @@ final class DurabilityScenarios {
         assertThat(a.consensus.commitIndex()).isEqualTo(x);
     }
 
-    private static void ackWhenDurable(SimulatedEngine engine) {
-        SimulatedCluster c = SimulatedCluster.of(3, engine);
-        SimulatedServer a = c.server(0);
-        SimulatedServer b = c.server(1);
+    @Proves(row = "durable", that = "a follower acknowledges only durable entries")
+    void ackWhenDurable() {
         c.elect(a);
         long x = c.propose(a);
         a.sync();
@@ -83,21 +44,17 @@ final class DurabilityScenarios {
     }
 
     /** Keeps writing through the first server while this follower's disk is full. */
-    private static void fill(SimulatedCluster c, SimulatedServer f) {
+    private void fill(SimulatedServer f) {
         f.storage.full = true;
-        for (int i = 0; i < 20; i++) {
-            c.propose(c.server(0));
-            c.run(100);
-        }
+        write(20, 100);
     }
 
-    private static void followerDiskFull(SimulatedEngine engine) {
-        SimulatedCluster c = SimulatedCluster.of(3, engine);
-        SimulatedServer a = c.server(0);
+    @Proves(row = "room", that = "a follower with a full disk appends nothing, and resumes when space is freed")
+    void followerDiskFull() {
         SimulatedServer f = c.server(2);
         c.elect(a);
         long before = f.storage.lastIndex();
-        fill(c, f);
+        fill(f);
         assertThat(f.storage.lastIndex()).isEqualTo(before);
         assertThat(a.consensus.commitIndex()).isEqualTo(a.storage.lastIndex());
         f.storage.full = false;
@@ -105,18 +62,17 @@ final class DurabilityScenarios {
         assertThat(f.applied).isEqualTo(a.applied);
     }
 
-    private static void snapshotClearsDiskFull(SimulatedEngine engine) {
-        SimulatedCluster c = SimulatedCluster.of(3, engine);
-        SimulatedServer a = c.server(0);
+    @Proves(row = "room", that = "a follower no longer reports a full disk once a snapshot has caught it up")
+    void snapshotClearsDiskFull() {
         SimulatedServer f = c.server(2);
         c.elect(a);
-        fill(c, f);
+        fill(f);
         assertThat(f.consensus.isDiskFull()).isTrue();
         a.snapshot(0);
         f.storage.full = false;
         while (c.network.snapshotsInFlight.isEmpty()) {
             c.advance(20);
-            c.deliverUntil(() -> !c.network.snapshotsInFlight.isEmpty(), a, c.server(1), f);
+            c.deliverUntil(() -> !c.network.snapshotsInFlight.isEmpty(), a, b, f);
         }
         c.network.drop(2, 0);
         c.network.completeTransfer(c.network.snapshotsInFlight.get(0), false);
@@ -128,9 +84,8 @@ final class DurabilityScenarios {
         assertThat(f.consensus.isDiskFull()).as("full").isFalse();
     }
 
-    private static void leaderDiskFull(SimulatedEngine engine) {
-        SimulatedCluster c = SimulatedCluster.of(3, engine);
-        SimulatedServer a = c.server(0);
+    @Proves(row = "room", that = "a leader with a full disk transfers leadership, appends nothing, and loses nothing")
+    void leaderDiskFull() {
         c.elect(a);
         c.propose(a);
         c.settle();
@@ -152,9 +107,10 @@ final class DurabilityScenarios {
     }
 
     /** The configuration entry fits on disk, but the proposals buffered before it do not. A moment later both fit. */
-    private static void changeRejectedOnFullDisk(SimulatedEngine engine) {
-        SimulatedCluster c = SimulatedCluster.of(3, engine);
-        SimulatedServer a = c.server(0);
+    @Proves(
+            row = "room",
+            that = "a configuration change rejected for lack of space does not take effect with the next one")
+    void changeRejectedOnFullDisk() {
         c.elect(a);
         SimulatedServer d = c.addServer();
         Configuration three = a.consensus.configuration();
@@ -184,10 +140,8 @@ final class DurabilityScenarios {
         }
     }
 
-    private static void clusterTime(SimulatedEngine engine) {
-        SimulatedCluster c = SimulatedCluster.of(3, engine);
-        SimulatedServer a = c.server(0);
-        SimulatedServer b = c.server(1);
+    @Proves(row = "time", that = "cluster time continues across a failover and never goes backwards")
+    void clusterTime() {
         c.elect(a);
         c.run(5000);
         long first = a.storage.entry(c.propose(a)).time();
@@ -209,10 +163,8 @@ final class DurabilityScenarios {
         }
     }
 
-    private static void suspendedLeaderTime(SimulatedEngine engine) {
-        SimulatedCluster c = SimulatedCluster.of(3, engine);
-        SimulatedServer a = c.server(0);
-        SimulatedServer b = c.server(1);
+    @Proves(row = "time", that = "time that passed while a leader was suspended does not expire newer leases")
+    void suspendedLeaderTime() {
         c.elect(a);
         c.propose(a);
         c.settle();
@@ -234,9 +186,10 @@ final class DurabilityScenarios {
         assertThat(a.storage.entry(c.propose(a)).time()).isBetween(startTime, startTime + elapsed + elapsed / 10);
     }
 
-    private static void snapshot(SimulatedEngine engine) {
-        SimulatedCluster c = SimulatedCluster.of(3, engine);
-        SimulatedServer a = c.server(0);
+    @Proves(
+            row = "paper 7",
+            that = "a follower behind the compacted log gets a snapshot, and stale snapshots are ignored")
+    void snapshot() {
         SimulatedServer f = c.server(2);
         c.elect(a);
         c.propose(a);
@@ -244,10 +197,7 @@ final class DurabilityScenarios {
         a.snapshot(0);
         SimulatedStorage.Snapshot stale = a.storage.snapshot();
         f.crash();
-        for (int i = 0; i < 30; i++) {
-            c.propose(a);
-            c.run(20);
-        }
+        write(30, 20);
         a.snapshot(0);
         f.start();
         c.run(1000);

@@ -8,25 +8,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.util.List;
 
 /** Scenarios for the corner cases of a {@link RaftEngine}: whose copies and votes count, and what a conflict removes. */
-final class EngineScenarios {
-
-    static final List<RaftScenario> ALL = List.of(
-            new RaftScenario("C2", "a probe commits and acknowledges nothing beyond its index", r -> probeOfATail(r)),
-            new RaftScenario(
-                    "C8",
-                    "an acknowledgement commits the earlier entries that it completes",
-                    r -> partlyOnAMajority(r)),
-            new RaftScenario("C10", "a conflict keeps the earlier entries of its term", r -> conflictKeepsPrefix(r)),
-            new RaftScenario("C11", "a failure of the state machine stops the server", r -> failedApply(r)),
-            new RaftScenario("E8", "a learner does not count for the voter whose name it has", r -> namesake(r)),
-            new RaftScenario("E8", "the copies of a removed voter no longer count", r -> removedVoter(r)),
-            new RaftScenario("E8", "a removed leader counts neither its copy nor its vote", r -> removedLeader(r)),
-            new RaftScenario("E14", "the vote of a server with a longer log does not count", r -> longerLog(r)));
-
-    private EngineScenarios() {}
-
+final class EngineScenarios extends Scenarios {
     /** Returns a follower with the uncommitted entries 2 and 3 of term 2. */
-    private static SimulatedServer withTail(SimulatedCluster c) {
+    private SimulatedServer withTail() {
         SimulatedServer f = c.server(0);
         List<Entry> tail = List.of(entry(2, 2, 'x'), entry(3, 2, 'y'));
         f.receive(envelope(f, c.server(1).incarnation, new RaftMessage.AppendRequest(2, 1, 1, 0, 0, tail)));
@@ -34,9 +18,9 @@ final class EngineScenarios {
         return f;
     }
 
-    private static void probeOfATail(SimulatedEngine engine) {
-        SimulatedCluster c = SimulatedCluster.of(3, engine);
-        SimulatedServer f = withTail(c);
+    @Proves(row = "C2", that = "a probe commits and acknowledges nothing beyond its index")
+    void probeOfATail() {
+        SimulatedServer f = withTail();
         f.receive(envelope(f, c.server(2).incarnation, new RaftMessage.AppendRequest(3, 2, 2, 9, 0, List.of())));
         f.flush();
         assertThat(f.consensus.commitIndex()).isEqualTo(2);
@@ -45,9 +29,9 @@ final class EngineScenarios {
                 .containsExactly(new RaftMessage.AppendResponse(3, 2, 2));
     }
 
-    private static void conflictKeepsPrefix(SimulatedEngine engine) {
-        SimulatedCluster c = SimulatedCluster.of(3, engine);
-        SimulatedServer f = withTail(c);
+    @Proves(row = "C10", that = "a conflict keeps the earlier entries of its term")
+    void conflictKeepsPrefix() {
+        SimulatedServer f = withTail();
         f.receive(envelope(f, c.server(2).incarnation, new RaftMessage.AppendRequest(3, 3, 3, 0, 0, List.of())));
         assertThat(c.network.link(0, 2))
                 .extracting(Envelope::message)
@@ -55,14 +39,13 @@ final class EngineScenarios {
         assertThat(f.storage.termAt(2)).as("entry 2, which may be committed").isEqualTo(2);
     }
 
-    private static void partlyOnAMajority(SimulatedEngine engine) {
-        SimulatedCluster c = SimulatedCluster.of(3, engine);
-        SimulatedServer a = c.server(0);
+    @Proves(row = "C8", that = "an acknowledgement commits the earlier entries that it completes")
+    void partlyOnAMajority() {
         c.elect(a);
         long first = c.propose(a);
         a.sync();
         long second = c.propose(a);
-        acknowledge(a, c.server(1), second);
+        acknowledge(a, b, second);
         assertThat(a.consensus.commitIndex()).isEqualTo(first);
     }
 
@@ -72,9 +55,8 @@ final class EngineScenarios {
         leader.flush();
     }
 
-    private static void failedApply(SimulatedEngine engine) {
-        SimulatedCluster c = SimulatedCluster.of(3, engine);
-        SimulatedServer a = c.server(0);
+    @Proves(row = "C11", that = "a failure of the state machine stops the server")
+    void failedApply() {
         c.elect(a);
         var failure = new IllegalArgumentException("unknown command");
         assertThatThrownBy(() -> a.consensus.apply(a.storage.entry(2), entry -> {
@@ -83,9 +65,8 @@ final class EngineScenarios {
                 .isSameAs(failure);
     }
 
-    private static void namesake(SimulatedEngine engine) {
-        SimulatedCluster c = SimulatedCluster.of(3, engine);
-        SimulatedServer a = c.server(0);
+    @Proves(row = "E8", that = "a learner does not count for the voter whose name it has")
+    void namesake() {
         c.elect(a);
         SimulatedServer wiped = c.wipe(c.server(1));
         a.consensus.changeConfiguration(a.consensus.configuration().with(wiped.member), false, a.now());
@@ -102,14 +83,14 @@ final class EngineScenarios {
         return leader.consensus.changeConfiguration(next, true, leader.now());
     }
 
-    private static void removedVoter(SimulatedEngine engine) {
-        SimulatedCluster c = SimulatedCluster.of(4, engine);
-        SimulatedServer a = c.server(0);
+    @Proves(row = "E8", that = "the copies of a removed voter no longer count")
+    void removedVoter() {
+        start(4);
         c.elect(a);
         long x = c.propose(a);
         acknowledge(a, c.server(3), x);
         remove(a, c.server(3));
-        acknowledge(a, c.server(1), x);
+        acknowledge(a, b, x);
         assertThat(a.consensus.commitIndex())
                 .as("durable on one of three voters")
                 .isLessThan(x);
@@ -117,9 +98,8 @@ final class EngineScenarios {
         assertThat(a.consensus.commitIndex()).isEqualTo(x);
     }
 
-    private static void removedLeader(SimulatedEngine engine) {
-        SimulatedCluster c = SimulatedCluster.of(3, engine);
-        SimulatedServer a = c.server(0);
+    @Proves(row = "E8", that = "a removed leader counts neither its copy nor its vote")
+    void removedLeader() {
         c.elect(a);
         c.server(2).crash();
         long removal = remove(a, a);
@@ -133,8 +113,8 @@ final class EngineScenarios {
         assertThat(a.consensus.role()).isEqualTo(RaftRole.CANDIDATE);
     }
 
-    private static void longerLog(SimulatedEngine engine) {
-        SimulatedCluster c = SimulatedCluster.of(3, engine);
+    @Proves(row = "E14", that = "the vote of a server with a longer log does not count")
+    void longerLog() {
         SimulatedServer lagging = campaignWithShortLog(c);
         c.settle();
         assertThat(c.server(1).consensus.term()).isEqualTo(lagging.consensus.term());

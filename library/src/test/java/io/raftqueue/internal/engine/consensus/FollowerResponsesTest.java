@@ -45,6 +45,7 @@ class FollowerResponsesTest {
                 new NoOpConsensusListener(),
                 new SplittableRandom(1),
                 engine.newFactory("self"));
+        follower.start(null, 1);
     }
 
     private void receive(RaftMessage message) {
@@ -54,7 +55,6 @@ class FollowerResponsesTest {
     /** A new leader sends both. If only one got a response, its first entry would wait for the next heartbeat. */
     @Test
     void probeAndHeartbeatInOneBatchBothGetResponses() {
-        follower.start(null, 1);
         receive(new AppendRequest(1, 0, 0, 0, 0, List.of()));
         receive(new Heartbeat(1, 1, 0, 0));
         follower.flush(1, Long.MAX_VALUE);
@@ -70,7 +70,6 @@ class FollowerResponsesTest {
         for (int index = 1; index <= 1000; index++) {
             entries.add(new Entry(index, index <= 10 ? 1 : 3, false, 0, new byte[8]));
         }
-        follower.start(null, 1);
         receive(new AppendRequest(3, 0, 0, 5, 0, entries));
         receive(new AppendRequest(4, 1000, 2, 5, 0, List.of()));
         assertThat(responses).containsExactly(new RaftMessage.AppendRejected(4, 1000, 10, 1));
@@ -79,7 +78,6 @@ class FollowerResponsesTest {
     /** A leader that was restored from an older copy would take the acknowledgment for one of its own entries. */
     @Test
     void entriesAreRecommittedOnlyOnceTheLeaderHasCommittedAsMany() {
-        follower.start(null, 1);
         receive(new AppendRequest(1, 0, 0, 0, 0, List.of(new Entry(1, 1, false, 0, new byte[8]))));
         storage.sync();
         receive(new Heartbeat(2, 1, 0, 0));
@@ -94,7 +92,6 @@ class FollowerResponsesTest {
 
     @Test
     void heartbeatGetsOneResponse() {
-        follower.start(null, 1);
         receive(new Heartbeat(1, 1, 0, 0));
         follower.flush(1, Long.MAX_VALUE);
         follower.flush(1, Long.MAX_VALUE);
@@ -104,7 +101,6 @@ class FollowerResponsesTest {
     @Test
     void appendGetsNoResponseWhileTheDiskIsFull() {
         AppendRequest request = new AppendRequest(1, 0, 0, 1, 0, List.of(new Entry(1, 1, false, 0, new byte[8])));
-        follower.start(null, 1);
         diskFills = true;
         receive(request);
         follower.flush(1, Long.MAX_VALUE);

@@ -21,7 +21,6 @@ final class RaftInvariants {
     private final Map<Long, Long> readFloor = new HashMap<>();
     final List<String> violations = new ArrayList<>();
     int leaderChangesWithTail;
-    int elections;
     int configurationsCommitted;
     private long newestConfiguration = 1;
 
@@ -38,7 +37,6 @@ final class RaftInvariants {
 
     /** Checks Election Safety and Leader Completeness. */
     void elected(SimulatedServer server, long term) {
-        elections++;
         UUID other = leaderOfTerm.putIfAbsent(term, server.incarnation);
         if (other != null) {
             reportViolation("election safety: " + server.name() + " leads term " + term + ", and so does " + other);
@@ -97,7 +95,7 @@ final class RaftInvariants {
         }
     }
 
-    void configuration(Configuration newest, long index, boolean isCommitted) {
+    void configuration(long index, boolean isCommitted) {
         if (isCommitted && index > newestConfiguration) {
             newestConfiguration = index;
             configurationsCommitted++;

@@ -60,6 +60,18 @@ class RaftMessageCodecTest {
         return Arguments.of(message, "01" + tag + ADDRESSES + "0000000000000005" + body);
     }
 
+    static byte[] encode(Envelope envelope) {
+        return RaftMessageCodec.encodeParts(envelope).join();
+    }
+
+    static Envelope decode(byte[] bytes) {
+        return RaftMessageCodec.decode(new WireReader("message", bytes));
+    }
+
+    static List<byte[]> goldenBytes() {
+        return messages().map(a -> HexFormat.of().parseHex((String) a.get()[1])).toList();
+    }
+
     @Test
     void everyMessageIsPinned() {
         assertThat(messages().<Class<?>>map(message -> message.get()[0].getClass()))
@@ -69,11 +81,10 @@ class RaftMessageCodecTest {
     @ParameterizedTest
     @MethodSource("messages")
     void encodingMatchesGoldenBytes(RaftMessage message, String hex) {
-        byte[] bytes = RaftMessageCodec.encodeParts(new Envelope(CLUSTER, FROM, TO, message))
-                .join();
+        byte[] bytes = encode(new Envelope(CLUSTER, FROM, TO, message));
         assertThat(HexFormat.of().formatHex(bytes)).isEqualTo(hex);
-        Envelope decoded = RaftMessageCodec.decode(new WireReader("message", bytes));
-        assertThat(RaftMessageCodec.encodeParts(decoded).join()).isEqualTo(bytes);
+        Envelope decoded = decode(bytes);
+        assertThat(encode(decoded)).isEqualTo(bytes);
         assertThat(decoded.message()).usingRecursiveComparison().isEqualTo(message);
     }
 
@@ -83,43 +94,34 @@ class RaftMessageCodecTest {
         byte[] bytes = HexFormat.of().parseHex(hex);
         for (int length = 0; length < bytes.length; length++) {
             byte[] truncated = Arrays.copyOf(bytes, length);
-            assertThatThrownBy(() -> RaftMessageCodec.decode(new WireReader("message", truncated)))
-                    .isInstanceOf(IllegalArgumentException.class);
+            assertThatThrownBy(() -> decode(truncated)).isInstanceOf(IllegalArgumentException.class);
         }
         byte[] longer = Arrays.copyOf(bytes, bytes.length + 1);
-        assertThatThrownBy(() -> RaftMessageCodec.decode(new WireReader("message", longer)))
-                .hasMessageContaining("after the end");
+        assertThatThrownBy(() -> decode(longer)).hasMessageContaining("after the end");
     }
 
     @Test
     void unknownVersionAndTagAreRejected() {
-        assertThatThrownBy(() -> RaftMessageCodec.decode(new WireReader("message", new byte[] {2, 1})))
-                .hasMessageContaining("version 2");
-        byte[] bytes = RaftMessageCodec.encodeParts(new Envelope(null, FROM, TO, new RaftMessage.TimeoutNow(1)))
-                .join();
+        assertThatThrownBy(() -> decode(new byte[] {2, 1})).hasMessageContaining("version 2");
+        byte[] bytes = encode(new Envelope(null, FROM, TO, new RaftMessage.TimeoutNow(1)));
         bytes[1] = 77;
-        assertThatThrownBy(() -> RaftMessageCodec.decode(new WireReader("message", bytes)))
-                .hasMessageContaining("tag 77");
+        assertThatThrownBy(() -> decode(bytes)).hasMessageContaining("tag 77");
     }
 
     @Test
     void envelopeWithoutClusterIdRoundTrips() {
         Envelope e = new Envelope(null, FROM, TO, new RaftMessage.AppendResponse(1, 2, 3));
-        assertThat(RaftMessageCodec.decode(new WireReader(
-                        "message", RaftMessageCodec.encodeParts(e).join())))
-                .isEqualTo(e);
+        assertThat(decode(encode(e))).isEqualTo(e);
     }
 
     @Test
     void corruptedInputIsDecodedOrRejected() {
         SplittableRandom random = new SplittableRandom(7);
-        List<byte[]> all = messages()
-                .map(a -> HexFormat.of().parseHex((String) a.get()[1]))
-                .toList();
+        List<byte[]> all = goldenBytes();
         for (int i = 0; i < 100_000; i++) {
             byte[] bytes = all.get(random.nextInt(all.size())).clone();
             bytes[random.nextInt(bytes.length)] = (byte) random.nextInt(256);
-            Throwable t = catchThrowable(() -> RaftMessageCodec.decode(new WireReader("message", bytes)));
+            Throwable t = catchThrowable(() -> decode(bytes));
             assertThat(t == null || t instanceof IllegalArgumentException)
                     .as("%s", t)
                     .isTrue();

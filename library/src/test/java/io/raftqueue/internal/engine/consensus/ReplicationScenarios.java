@@ -10,45 +10,9 @@ import java.util.SplittableRandom;
 import java.util.UUID;
 
 /** Scenarios for rows C1 to C9 of the tables in UPSTREAM-DEFECTS.md. */
-final class ReplicationScenarios {
-    static final List<RaftScenario> ALL = List.of(
-            new RaftScenario(
-                    "C1",
-                    "a read on a cut-off leader commits nothing and is not answered",
-                    r -> aReadCommitsNothing(r)),
-            new RaftScenario(
-                    "C2", "a deposed leader that rejoins commits none of its uncommitted tail", r -> deposedTail(r)),
-            new RaftScenario(
-                    "C3",
-                    "an overlapping append truncates at the first conflict instead of being acknowledged " + "whole",
-                    r -> overlappingBatch(r)),
-            new RaftScenario("C4", "an entry of an old term is not committed by counting (figure 8)", r -> figure8(r)),
-            new RaftScenario(
-                    "C4", "a new leader serves no read before its no-op is committed", r -> noReadBeforeNoOp(r)),
-            new RaftScenario(
-                    "C5",
-                    "a message that deposes a leader takes precedence over proposals in the same batch",
-                    r -> deposedInTheSameBatch(r)),
-            new RaftScenario(
-                    "C6",
-                    "the leader sends an entry only after appending it to its own log",
-                    r -> appendedBeforeSent(r)),
-            new RaftScenario("C7", "a restarted follower catches up under load", r -> catchesUpUnderLoad(r)),
-            new RaftScenario(
-                    "C8",
-                    "a write commits everywhere without waiting for time or the next write",
-                    r -> commitsAtOnce(r)),
-            new RaftScenario(
-                    "C9", "a frozen follower blocks no commits and costs a bounded window", r -> frozenFollower(r)),
-            new RaftScenario("C9", "a resumed follower receives no entry twice", r -> resumedFollower(r)),
-            new RaftScenario(
-                    "C9", "rejections still in flight cause no second retransmission", r -> lateRejections(r)));
-
-    private ReplicationScenarios() {}
-
-    private static void aReadCommitsNothing(SimulatedEngine engine) {
-        SimulatedCluster c = SimulatedCluster.of(3, engine);
-        SimulatedServer a = c.server(0);
+final class ReplicationScenarios extends Scenarios {
+    @Proves(row = "C1", that = "a read on a cut-off leader commits nothing and is not answered")
+    void aReadCommitsNothing() {
         c.elect(a);
         c.isolate(a);
         long x = c.propose(a);
@@ -66,10 +30,8 @@ final class ReplicationScenarios {
         assertThat(c.checks.violations).isEmpty();
     }
 
-    private static void deposedTail(SimulatedEngine engine) {
-        SimulatedCluster c = SimulatedCluster.of(3, engine);
-        SimulatedServer a = c.server(0);
-        SimulatedServer b = c.server(1);
+    @Proves(row = "C2", that = "a deposed leader that rejoins commits none of its uncommitted tail")
+    void deposedTail() {
         c.elect(a);
         long common = a.consensus.commitIndex();
         c.isolate(a);
@@ -94,10 +56,12 @@ final class ReplicationScenarios {
         assertThat(c.checks.violations).isEmpty();
     }
 
-    private static void overlappingBatch(SimulatedEngine engine) {
-        SimulatedCluster c = SimulatedCluster.of(3, engine);
+    @Proves(
+            row = "C3",
+            that = "an overlapping append truncates at the first conflict instead of being acknowledged whole")
+    void overlappingBatch() {
         SimulatedServer f = c.server(0);
-        UUID one = c.server(1).incarnation;
+        UUID one = b.incarnation;
         UUID two = c.server(2).incarnation;
         Entry x = entry(2, 2, 'x');
         Entry old = entry(3, 2, 'o');
@@ -126,7 +90,8 @@ final class ReplicationScenarios {
     }
 
     /** Paper, figure 8: the entry of term 2 is on a majority under the leader of term 4, and can still be lost. */
-    private static void figure8(SimulatedEngine engine) {
+    @Proves(row = "C4", that = "an entry of an old term is not committed by counting (figure 8)")
+    void figure8() {
         ConsensusOptions d = SimulatedCluster.smallOptions();
         ConsensusOptions entryByEntry = new ConsensusOptions(
                 d.electionTimeoutMin(),
@@ -139,7 +104,7 @@ final class ReplicationScenarios {
                 1,
                 1000,
                 0);
-        SimulatedCluster c = SimulatedCluster.of(5, engine, entryByEntry);
+        c = SimulatedCluster.of(5, engine, entryByEntry);
         SimulatedServer s1 = c.server(0);
         SimulatedServer s2 = c.server(1);
         SimulatedServer s3 = c.server(2);
@@ -183,10 +148,8 @@ final class ReplicationScenarios {
         assertThat(s1.state.hash()).isEqualTo(s5.state.hash());
     }
 
-    private static void noReadBeforeNoOp(SimulatedEngine engine) {
-        SimulatedCluster c = SimulatedCluster.of(3, engine);
-        SimulatedServer a = c.server(0);
-        SimulatedServer b = c.server(1);
+    @Proves(row = "C4", that = "a new leader serves no read before its no-op is committed")
+    void noReadBeforeNoOp() {
         c.elect(a);
         long x = c.propose(a);
         c.deliverOne(0, 1);
@@ -214,24 +177,24 @@ final class ReplicationScenarios {
         assertThat(c.checks.violations).isEmpty();
     }
 
-    private static void deposedInTheSameBatch(SimulatedEngine engine) {
-        SimulatedCluster c = SimulatedCluster.of(3, engine);
-        SimulatedServer a = c.server(0);
+    @Proves(row = "C5", that = "a message that deposes a leader takes precedence over proposals in the same batch")
+    void deposedInTheSameBatch() {
         c.elect(a);
         long last = a.storage.lastIndex();
         byte[] command = SimulatedQueue.command(SimulatedQueue.SEND, 1, 1, 1);
         a.consensus.propose(command, a.now());
-        a.receive(envelope(a, c.server(1).incarnation, new RaftMessage.Heartbeat(9, 1, 0, 0)));
+        a.receive(envelope(a, b.incarnation, new RaftMessage.Heartbeat(9, 1, 0, 0)));
         assertThat(a.consensus.propose(command, a.now())).isZero();
         a.flush();
         assertThat(a.storage.lastIndex())
                 .as("appended by a leader that was deposed")
                 .isEqualTo(last);
-        assertThat(a.consensus.leader()).isEqualTo(c.server(1).incarnation);
+        assertThat(a.consensus.leader()).isEqualTo(b.incarnation);
         assertThat(c.network.link(0, 1)).allMatch(e -> !(e.message() instanceof RaftMessage.AppendRequest));
     }
 
-    private static void appendedBeforeSent(SimulatedEngine engine) {
+    @Proves(row = "C6", that = "the leader sends an entry only after appending it to its own log")
+    void appendedBeforeSent() {
         SimulatedStorage broken = new SimulatedStorage() {
             @Override
             public void append(List<Entry> entries) {
@@ -265,37 +228,28 @@ final class ReplicationScenarios {
         assertThat(sent).isEmpty();
     }
 
-    private static void catchesUpUnderLoad(SimulatedEngine engine) {
-        SimulatedCluster c = SimulatedCluster.of(3, engine);
-        SimulatedServer a = c.server(0);
+    @Proves(row = "C7", that = "a restarted follower catches up under load")
+    void catchesUpUnderLoad() {
         SimulatedServer f = c.server(2);
         c.elect(a);
         f.crash();
-        for (int i = 0; i < 100; i++) {
-            c.propose(a);
-            c.run(20);
-        }
+        write(100, 20);
         f.start();
-        for (int i = 0; i < 50; i++) {
-            c.propose(a);
-            c.run(20);
-        }
+        write(50, 20);
         assertThat(f.applied).as("applied index of the restarted follower").isEqualTo(a.applied);
         assertThat(c.checks.violations).isEmpty();
     }
 
-    private static void commitsAtOnce(SimulatedEngine engine) {
-        SimulatedCluster c = SimulatedCluster.of(3, engine);
-        SimulatedServer a = c.server(0);
+    @Proves(row = "C8", that = "a write commits everywhere without waiting for time or the next write")
+    void commitsAtOnce() {
         c.elect(a);
         long x = c.propose(a);
         c.settle(); // no time passes
         assertThat(c.servers).allMatch(s -> s.applied == x);
     }
 
-    private static void frozenFollower(SimulatedEngine engine) {
-        SimulatedCluster c = SimulatedCluster.of(3, engine);
-        SimulatedServer a = c.server(0);
+    @Proves(row = "C9", that = "a frozen follower blocks no commits and costs a bounded window")
+    void frozenFollower() {
         c.elect(a);
         c.server(2).paused = true;
         for (int i = 0; i < 500; i++) {
@@ -316,9 +270,8 @@ final class ReplicationScenarios {
     }
 
     /** Entries sent to a frozen follower wait in the connection and are not lost. */
-    private static void resumedFollower(SimulatedEngine engine) {
-        SimulatedCluster c = SimulatedCluster.of(3, engine);
-        SimulatedServer a = c.server(0);
+    @Proves(row = "C9", that = "a resumed follower receives no entry twice")
+    void resumedFollower() {
         SimulatedServer frozen = c.server(2);
         c.elect(a);
         frozen.paused = true;
@@ -345,10 +298,10 @@ final class ReplicationScenarios {
     }
 
     /** The follower rejects everything after a gap, and its disk may sync older entries between two rejections. */
-    private static void lateRejections(SimulatedEngine engine) {
+    @Proves(row = "C9", that = "rejections still in flight cause no second retransmission")
+    void lateRejections() {
         for (int syncAt = 0; syncAt < 20; syncAt++) {
-            SimulatedCluster c = SimulatedCluster.of(3, engine);
-            SimulatedServer a = c.server(0);
+            start(3);
             SimulatedServer frozen = c.server(2);
             c.elect(a);
             frozen.paused = true;

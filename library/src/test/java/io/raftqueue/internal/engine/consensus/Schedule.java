@@ -1,6 +1,8 @@
 package io.raftqueue.internal.engine.consensus;
 
-import io.raftqueue.internal.base.wire.WireReader;
+import static io.raftqueue.internal.engine.consensus.RaftMessageCodecTest.decode;
+import static io.raftqueue.internal.engine.consensus.RaftMessageCodecTest.encode;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -35,7 +37,7 @@ final class Schedule {
     private final int voters;
     private int steps;
 
-    Schedule(long seed, int voters, SimulatedEngine engine) {
+    Schedule(long seed, int voters, EngineAssignment engine) {
         this.seed = seed;
         this.cluster = new SimulatedCluster(seed, engine, SimulatedCluster.smallOptions());
         this.random = new SplittableRandom(seed ^ 0x5DEECE66DL);
@@ -44,11 +46,6 @@ final class Schedule {
         }
         this.voters = voters;
         this.faults = new ScheduleFaults(cluster, clients, random);
-    }
-
-    Schedule on(EngineAssignment engines) {
-        cluster.engines = engines;
-        return this;
     }
 
     Outcome run() {
@@ -86,10 +83,6 @@ final class Schedule {
                 fingerprint);
     }
 
-    private SimulatedServer randomServer() {
-        return cluster.servers.get(random.nextInt(cluster.servers.size()));
-    }
-
     private void step() {
         int roll = random.nextInt(1000);
         if (roll < 550) {
@@ -97,17 +90,13 @@ final class Schedule {
         } else if (roll < 580) {
             flushAny();
         } else if (roll < 680) {
-            SimulatedServer s = randomServer();
-            if (s.up && !s.paused) {
-                s.sync();
-                s.flush();
-            }
+            faults.syncAny();
         } else if (roll < 740) {
             cluster.advance(random.nextInt(8) == 0 ? 200 + random.nextInt(2000) : 5 + random.nextInt(120));
         } else if (roll < 930) {
             client();
         } else if (roll < 950) {
-            SimulatedServer s = randomServer();
+            SimulatedServer s = faults.randomServer();
             if (s.up && !s.paused) {
                 cluster.read(s);
             }
@@ -133,13 +122,7 @@ final class Schedule {
                 if (roll >= 95) {
                     cluster.network.duplicate(from, to, e);
                 }
-                cluster.deliver(
-                        to,
-                        random.nextInt(64) == 0
-                                ? RaftMessageCodec.decode(new WireReader(
-                                        "message",
-                                        RaftMessageCodec.encodeParts(e).join()))
-                                : e);
+                cluster.deliver(to, random.nextInt(64) == 0 ? decode(encode(e)) : e);
                 SimulatedServer s = cluster.servers.get(to);
                 if (s.up && random.nextInt(5) > 0) {
                     s.flush();

@@ -32,8 +32,16 @@ final class ScheduleFaults {
         return bias == Bias.MEMBERSHIP;
     }
 
-    private SimulatedServer randomServer() {
+    SimulatedServer randomServer() {
         return cluster.servers.get(random.nextInt(cluster.servers.size()));
+    }
+
+    void syncAny() {
+        SimulatedServer s = randomServer();
+        if (s.up && !s.paused) {
+            s.sync();
+            s.flush();
+        }
     }
 
     void inject(int roll) {
@@ -63,13 +71,7 @@ final class ScheduleFaults {
 
     private void injectFavoured() {
         switch (bias) {
-            case ANYTHING -> {
-                SimulatedServer s = randomServer();
-                if (s.up && !s.paused) {
-                    s.sync();
-                    s.flush();
-                }
-            }
+            case ANYTHING -> syncAny();
             case MEMBERSHIP -> administrator.act();
             case CRASHES -> {
                 SimulatedServer s = randomServer();

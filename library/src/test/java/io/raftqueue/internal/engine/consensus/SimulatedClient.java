@@ -34,25 +34,24 @@ final class SimulatedClient {
         calledAt = cluster.clock();
     }
 
-    /** Proposes the call on the server, and returns whether it was accepted. */
-    boolean submit(SimulatedServer server) {
+    /** Proposes the call on the server, if that accepts it. */
+    void submit(SimulatedServer server) {
         if (target != null && target != server) {
             target.waiting.remove(id);
         }
         target = server;
         submittedAt = cluster.now;
         if (!server.leads()) {
-            return false;
+            return;
         }
         long index = server.consensus.propose(SimulatedQueue.command(kind, id, serial, value), server.now());
         if (index == 0) {
             cluster.log(() -> "client " + id + " is rejected by " + server.name());
-            return false;
+            return;
         }
         cluster.log(() -> "client " + id + " proposes " + describe() + " at " + server.name() + " as " + index);
         server.waiting.put(id, this);
         server.dirty = true;
-        return true;
     }
 
     boolean onResult(SimulatedServer server, int resultSerial, long result) {

@@ -26,7 +26,7 @@ final class SimulatedCluster {
     final FifoChecker history = new FifoChecker();
     final List<SimulatedServer> servers = new ArrayList<>();
     final List<String> trace = new ArrayList<>();
-    EngineAssignment engines;
+    final EngineAssignment engines;
     boolean tracing;
     boolean sessions = true;
     boolean lastInFirstOut;
@@ -40,7 +40,7 @@ final class SimulatedCluster {
     private int scenarioSerial;
     private final Map<Long, Long> readCalledAt = new HashMap<>();
 
-    SimulatedCluster(long seed, SimulatedEngine engine, ConsensusOptions options) {
+    SimulatedCluster(long seed, EngineAssignment engine, ConsensusOptions options) {
         this.random = new SplittableRandom(seed);
         this.engines = engine;
         this.options = options;
@@ -73,12 +73,8 @@ final class SimulatedCluster {
     static SimulatedCluster of(int voters, SimulatedEngine engine, ConsensusOptions options) {
         SimulatedCluster c = new SimulatedCluster(1, engine, options);
         c.tracing = true;
-        c.bootstrap(voters);
+        c.bootstrap(voters, 0);
         return c;
-    }
-
-    void bootstrap(int voters) {
-        bootstrap(voters, 0);
     }
 
     void bootstrap(int voters, int learners) {
@@ -110,7 +106,6 @@ final class SimulatedCluster {
     /** Wipes a server's data directory and starts a new incarnation at the same address. */
     SimulatedServer wipe(SimulatedServer old) {
         old.up = false;
-        old.wiped = true;
         UUID identity = identityByName ? old.incarnation : newIncarnation();
         SimulatedServer s = new SimulatedServer(this, old.slot, identity);
         s.member = s.member.asLearner();
@@ -247,7 +242,7 @@ final class SimulatedCluster {
     }
 
     /** Delivers messages only among these servers, round by round, until the condition holds or none are left. */
-    boolean deliverUntil(BooleanSupplier done, SimulatedServer... among) {
+    void deliverUntil(BooleanSupplier done, SimulatedServer... among) {
         boolean moved = true;
         while (moved && !done.getAsBoolean()) {
             moved = false;
@@ -260,7 +255,6 @@ final class SimulatedCluster {
                 }
             }
         }
-        return done.getAsBoolean();
     }
 
     /** Elects the server with these voters, and drops all messages that it has sent in its new term. */

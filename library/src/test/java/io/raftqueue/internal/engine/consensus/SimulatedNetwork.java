@@ -2,6 +2,7 @@ package io.raftqueue.internal.engine.consensus;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -18,8 +19,6 @@ final class SimulatedNetwork {
     private final boolean[][] cut = new boolean[SLOTS][SLOTS];
     final List<InFlightSnapshot> snapshotsInFlight = new ArrayList<>();
     final List<InFlightSnapshot> delivered = new ArrayList<>();
-    int inFlight;
-    long bytesOnLongestLink;
 
     @SuppressWarnings({"unchecked", "rawtypes"})
     SimulatedNetwork(SimulatedCluster cluster) {
@@ -40,7 +39,6 @@ final class SimulatedNetwork {
         cluster.log(() -> from.name() + " -> node" + slot + " " + brief(e.message()));
         if (!cut[from.slot][slot]) {
             links[from.slot][slot].add(e);
-            inFlight++;
         }
     }
 
@@ -65,40 +63,31 @@ final class SimulatedNetwork {
     }
 
     Envelope poll(int from, int to, boolean newestFirst) {
-        inFlight--;
         return newestFirst ? links[from][to].pollLast() : links[from][to].poll();
     }
 
     void duplicate(int from, int to, Envelope e) {
         links[from][to].add(e);
-        inFlight++;
     }
 
     void cut(int from, int to) {
         cut[from][to] = true;
-        inFlight -= links[from][to].size();
-        links[from][to].clear();
+        drop(from, to);
     }
 
     /** Drops the messages in flight on a link, without affecting later ones. */
     void drop(int from, int to) {
-        inFlight -= links[from][to].size();
         links[from][to].clear();
-    }
-
-    boolean isCut(int from, int to) {
-        return cut[from][to];
     }
 
     void healAll() {
         for (boolean[] row : cut) {
-            java.util.Arrays.fill(row, false);
+            Arrays.fill(row, false);
         }
     }
 
     void dropAllTo(int slot) {
         for (int i = 0; i < SLOTS; i++) {
-            inFlight -= links[i][slot].size();
             links[i][slot].clear();
         }
     }
@@ -115,18 +104,14 @@ final class SimulatedNetwork {
     /** Completes or fails a snapshot transfer. */
     void completeTransfer(InFlightSnapshot s, boolean lost) {
         snapshotsInFlight.remove(s);
+        SimulatedServer from = s.from();
         SimulatedServer to = cluster.servers.get(s.slot());
-        boolean senderAlive = s.from().up && s.from().incarnation.equals(s.sender());
-        boolean arrives = !lost
-                && to != null
-                && to.up
-                && !to.paused
-                && to.incarnation.equals(s.to())
-                && !cut[s.from().slot][s.slot()];
+        long index = s.snapshot().point().index();
+        boolean senderAlive = from.up && from.incarnation.equals(s.sender());
+        boolean arrives = !lost && to.up && !to.paused && to.incarnation.equals(s.to()) && !cut[from.slot][s.slot()];
         if (arrives) {
             delivered.add(s);
-            if (to.consensus.snapshotOffered(
-                    s.sender(), s.term(), s.snapshot().point().index(), to.now())) {
+            if (to.consensus.snapshotOffered(s.sender(), s.term(), index, to.now())) {
                 to.install(s.snapshot());
                 cluster.installs++;
             }
@@ -134,14 +119,11 @@ final class SimulatedNetwork {
         }
         if (senderAlive) {
             if (arrives) {
-                s.from()
-                        .consensus
-                        .snapshotSent(
-                                s.to(), s.snapshot().point().index(), s.from().now());
+                from.consensus.snapshotSent(s.to(), index, from.now());
             } else {
-                s.from().consensus.snapshotFailed(s.to(), s.from().now());
+                from.consensus.snapshotFailed(s.to(), from.now());
             }
-            s.from().dirty = true;
+            from.dirty = true;
         }
     }
 }

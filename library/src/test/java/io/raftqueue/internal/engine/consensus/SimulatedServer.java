@@ -6,13 +6,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.UUID;
-import org.jspecify.annotations.Nullable;
 
 /**
  * One server of a {@link SimulatedCluster}: its disk, consensus module, state machine, drifting clock and pending
  * calls.
  */
-final class SimulatedServer implements ConsensusListener {
+final class SimulatedServer extends NoOpConsensusListener {
     final SimulatedCluster cluster;
     final int slot;
     final SimulatedStorage storage = new SimulatedStorage();
@@ -27,8 +26,6 @@ final class SimulatedServer implements ConsensusListener {
     boolean paused;
     /** Whether it has unflushed inputs. */
     boolean dirty;
-    /** Whether this incarnation's data directory is permanently lost. */
-    boolean wiped;
 
     double clockRate = 1;
     private long clockBase;
@@ -200,7 +197,7 @@ final class SimulatedServer implements ConsensusListener {
 
     @Override
     public void configurationChanged(Configuration newest, long index, boolean committed) {
-        cluster.checks.configuration(newest, index, committed);
+        cluster.checks.configuration(index, committed);
         Member m = newest.member(incarnation);
         if (m != null) {
             member = m;
@@ -220,12 +217,6 @@ final class SimulatedServer implements ConsensusListener {
             cluster.engines.onElected(slot);
         }
     }
-
-    @Override
-    public void leaderChanged(@Nullable UUID leader, long term) {}
-
-    @Override
-    public void serving(long term) {}
 
     @Override
     public void snapshotNeeded(Member follower, long term) {

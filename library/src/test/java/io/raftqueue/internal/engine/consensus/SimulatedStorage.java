@@ -56,9 +56,7 @@ class SimulatedStorage implements RaftStorage {
             log.addAll(disk);
         } else {
             long keep = durable + random.nextLong(lastIndex() - durable + 1);
-            while (lastIndex() > keep) {
-                log.remove(log.size() - 1);
-            }
+            log.subList((int) (keep - base), log.size()).clear();
         }
         disk.clear();
         disk.addAll(log);

@@ -44,8 +44,7 @@ class SimulationTest {
 
     private static void assertInvariantsHold(
             String name, int voters, int schedules, LongFunction<EngineAssignment> engines) {
-        LongFunction<Schedule> schedule =
-                seed -> new Schedule(seed, voters, SimulatedEngine.DIRECT).on(engines.apply(seed));
+        LongFunction<Schedule> schedule = seed -> new Schedule(seed, voters, engines.apply(seed));
         Campaign c = Campaign.run(FIRST_SEED, schedules, o -> !o.violations().isEmpty(), schedule);
         System.out.println(name + ", " + voters + " voters: " + c.summary());
         c.failures.forEach(o -> System.out.println(Campaign.replay(schedule.apply(o.seed()))));
@@ -59,12 +58,8 @@ class SimulationTest {
     void simulationIsDeterministic() {
         var mixes = new MixedEngines(3);
         for (long seed = 1; seed <= 18; seed++) {
-            assertThat(new Schedule(seed, 3, SimulatedEngine.DIRECT)
-                            .on(mixes.of(seed))
-                            .run())
-                    .isEqualTo(new Schedule(seed, 3, SimulatedEngine.DIRECT)
-                            .on(mixes.of(seed))
-                            .run());
+            assertThat(new Schedule(seed, 3, mixes.of(seed)).run())
+                    .isEqualTo(new Schedule(seed, 3, mixes.of(seed)).run());
         }
     }
 }
