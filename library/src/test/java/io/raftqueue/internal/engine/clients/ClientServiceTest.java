@@ -9,6 +9,7 @@ import io.raftqueue.NodeOptions;
 import io.raftqueue.internal.base.access.ClientRole;
 import io.raftqueue.internal.base.text.ReservedHeaders;
 import io.raftqueue.internal.base.time.ManualClock;
+import io.raftqueue.internal.engine.queue.TestCommands;
 import io.raftqueue.internal.model.command.AckWithResults;
 import io.raftqueue.internal.model.command.ClientCommand;
 import io.raftqueue.internal.model.command.Command;
@@ -74,7 +75,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Timeout(30)
 class ClientServiceTest {
     private static final UUID CLUSTER = new UUID(0, 1);
-    private static final MessageBody BODY = new MessageBody(new byte[1], "", Map.of(), 0, null);
+    private static final MessageBody BODY = body(1);
     private static final Command SEND = new Command.Send("q", BODY);
     private static final Lease LEASE = new Lease("q", 1, 0, 0, 7);
     private static final Await AWAIT = new Await(List.of(new Watch("q", false)), 1_000);
@@ -251,13 +252,8 @@ class ClientServiceTest {
     @Test
     void eachDemandNeedsItsRoleAndItsPollTheCluster() {
         given(SEND);
-        var poll = new ClientRequest.AwaitDemand(
-                1,
-                new ClientRequest.PollId(4, 2),
-                0,
-                List.of(Demand.toLease(1, LEASE, 0), new Demand(2, new ClientRequest.Watch("q", false), null, 0)),
-                List.of(),
-                0);
+        var demands = List.of(Demand.toLease(1, LEASE, 0), new Demand(2, new Watch("q", false), null, 0));
+        var poll = new ClientRequest.AwaitDemand(1, new ClientRequest.PollId(4, 2), 0, demands, List.of(), 0);
         permissions = (role, queue) -> role != ClientRole.RECEIVE;
 
         ProtocolResponse refused = call(poll);
@@ -306,19 +302,13 @@ class ClientServiceTest {
         assertThat(all.queues()).containsOnlyKeys("q");
         assertThat(all.secret()).isZero();
         assertThat(call(new GetStats(List.of("q", "hidden"))).failures()).containsOnlyKeys(2);
-        assertThat(call(new ClientRequest.Read("q", 1, replica.queueStats("q").uid(), 1))
-                        .bodies())
-                .hasSize(1);
-        assertThat(call(new ClientRequest.Read(
-                                "q", 1, replica.queueStats("hidden").uid(), 1))
-                        .bodies())
-                .isEmpty();
+        assertThat(readOfFirstMessage(replica.queueStats("q").uid(), 1)).hasSize(1);
+        assertThat(readOfFirstMessage(replica.queueStats("hidden").uid(), 1)).isEmpty();
     }
 
     @Test
     void listingsAreBounded() {
-        given(new Command.SendAll(
-                "q", Collections.nCopies(5_000, new MessageBody(new byte[1_024], "", Map.of(), 0, null))));
+        given(new Command.SendAll("q", Collections.nCopies(5_000, body(1_024))));
 
         for (ClientRequest request : List.of(BROWSE, SELECT)) {
             ProtocolResponse page = call(request);
@@ -349,8 +339,7 @@ class ClientServiceTest {
 
     @Test
     void fetchesBeyondTheAllowanceOfARequestGetOneMessage() {
-        given(new Command.SendAll(
-                "q", Collections.nCopies(5, new MessageBody(new byte[1 << 20], "", Map.of(), 0, null))));
+        given(new Command.SendAll("q", Collections.nCopies(5, body(1 << 20))));
         var take = new Command.Take("q", 10, CommandChecks.MAX_FETCH_BYTES);
         submitted.clear();
 
@@ -364,9 +353,8 @@ class ClientServiceTest {
 
     @Test
     void commandsBeyondTheLimitsAreRejected() {
-        var largest = new MessageBody(new byte[100], "", Map.of(), 0, null);
-        assertRejected(
-                at(0, 0, new Command.Send("q", new MessageBody(new byte[101], "", Map.of(), 0, null))), Kind.TOO_LARGE);
+        var largest = body(100);
+        assertRejected(at(0, 0, new Command.Send("q", body(101))), Kind.TOO_LARGE);
         assertRejected(at(0, 0, new Command.SendAll("q", Collections.nCopies(5, largest))), Kind.TOO_LARGE);
         assertRejected(at(0, 0, new Command.Take("q", 2, 0)), Kind.MALFORMED);
         assertRejected(at(0, 0, new Command.Take("q", 2, CommandChecks.MAX_FETCH_BYTES + 1)), Kind.MALFORMED);
@@ -462,7 +450,7 @@ class ClientServiceTest {
     /** Leases a message, and returns its ack. */
     private Ack leaseNext() {
         var leased = (Result.Leased) replica.submit(LEASE, 0).join();
-        return new Ack("q", leased.queueUid(), List.of(new Delivery(leased.firstId(), leased.entry())));
+        return TestCommands.ackOf("q", leased);
     }
 
     @Test
@@ -653,8 +641,7 @@ class ClientServiceTest {
     /** Sends and leases a message, and returns the command that acknowledges it with a result of this size. */
     private AckWithResults ackWithResult(int bytes) {
         given(new Command.Configure("q", Map.of(Setting.KEEP_OUTCOMES, 60_000L)), SEND);
-        return new AckWithResults(
-                leaseNext(), List.of(0), List.of(new MessageBody(new byte[bytes], "", Map.of(), 0, null)));
+        return new AckWithResults(leaseNext(), List.of(0), List.of(body(bytes)));
     }
 
     @Test
@@ -702,6 +689,10 @@ class ClientServiceTest {
         assertThat(mixed.results()).isEmpty();
     }
 
+    private static MessageBody body(int bytes) {
+        return new MessageBody(new byte[bytes], "", Map.of(), 0, null);
+    }
+
     private static MessageBody text(String value) {
         return new MessageBody(value.getBytes(UTF_8), "", Map.of(), 0, null);
     }
@@ -710,10 +701,7 @@ class ClientServiceTest {
         given(new Command.Send(queue, text("payload")));
         var leased =
                 (Result.Leased) replica.submit(new Lease(queue, 1, 0, 0, 7), 0).join();
-        var deliveries = List.of(new Delivery(leased.firstId(), leased.entry()));
-        var reject = new DeliveryCommand.Nack(
-                queue, leased.queueUid(), deliveries, DeliveryCommand.NackType.REJECT, -1, text("error"));
-        given(reject);
+        given(TestCommands.nackOf(queue, leased, DeliveryCommand.NackType.REJECT, -1, text("error")));
         return replica.messages(queue, EnumSet.allOf(StoredState.class), leased.firstId(), 1)
                 .join()
                 .messages()

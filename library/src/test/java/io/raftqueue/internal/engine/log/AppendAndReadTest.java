@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.raftqueue.internal.engine.consensus.Entry;
 import io.raftqueue.internal.engine.log.disk.NioDirectory;
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
+import io.raftqueue.simulation.TestFiles;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -25,9 +27,11 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("deterministic")
 class AppendAndReadTest {
+    private final SimulatedDisk disk = new SimulatedDisk();
+
     @Test
     void aNewLogIsEmpty() {
-        try (LogFixture f = LogFixture.open(new SimulatedDisk())) {
+        try (LogFixture f = LogFixture.open(disk)) {
             assertThat(f.log.firstIndex()).isEqualTo(1);
             assertThat(f.log.lastIndex()).isZero();
             assertThat(f.log.durableIndex()).isZero();
@@ -40,7 +44,6 @@ class AppendAndReadTest {
 
     @Test
     void entriesAreDurableOnlyAfterSync() {
-        SimulatedDisk disk = new SimulatedDisk();
         LogFixture f = LogFixture.open(disk);
         f.log.append(LogFixture.entries(1, 3, 1, 10));
         assertThat(f.log.lastIndex()).isEqualTo(3);
@@ -57,7 +60,6 @@ class AppendAndReadTest {
 
     @Test
     void manySegmentsReadBackWithAndWithoutCache() {
-        SimulatedDisk disk = new SimulatedDisk();
         List<Entry> written = LogFixture.entries(1, 500, 2, 100);
         try (LogFixture f = LogFixture.open(disk)) {
             for (int i = 0; i < 500; i += 7) {
@@ -78,7 +80,6 @@ class AppendAndReadTest {
 
     @Test
     void oversizedRecordGetsDedicatedSegment() {
-        SimulatedDisk disk = new SimulatedDisk();
         try (LogFixture f = LogFixture.open(disk)) {
             f.log.append(List.of(LogFixture.entry(1, 1, 20_000)));
             f.log.append(LogFixture.entries(2, 3, 1, 10));
@@ -87,18 +88,14 @@ class AppendAndReadTest {
         }
         try (LogFixture f = LogFixture.open(disk.killed())) {
             assertThat(f.log.lastIndex()).isEqualTo(5);
-            assertThat(LogFixture.same(f.log.entry(1), LogFixture.entry(1, 1, 20_000)))
-                    .isTrue();
-            assertThat(LogFixture.same(f.log.entry(4), LogFixture.entry(4, 1, 3_000_000)))
-                    .isTrue();
-            assertThat(LogFixture.same(f.log.entry(5), LogFixture.entry(5, 1, 9)))
-                    .isTrue();
+            assertSame(f.log.entry(1), LogFixture.entry(1, 1, 20_000), "reopened");
+            assertSame(f.log.entry(4), LogFixture.entry(4, 1, 3_000_000), "reopened");
+            assertSame(f.log.entry(5), LogFixture.entry(5, 1, 9), "reopened");
         }
     }
 
     @Test
     void theSizeOfSegmentsMayChangeBetweenStarts() {
-        SimulatedDisk disk = new SimulatedDisk();
         try (LogFixture f = LogFixture.open(disk)) {
             f.log.append(LogFixture.entries(1, 5, 1, 100));
         }
@@ -113,14 +110,12 @@ class AppendAndReadTest {
         }
         try (LogFixture f = LogFixture.open(disk.killed())) {
             assertThat(f.log.lastIndex()).isEqualTo(72);
-            assertThat(LogFixture.same(f.log.entry(71), LogFixture.entry(71, 1, 50_000)))
-                    .isTrue();
+            assertSame(f.log.entry(71), LogFixture.entry(71, 1, 50_000), "reopened");
         }
     }
 
     @Test
     void truncationIsDurable() {
-        SimulatedDisk disk = new SimulatedDisk();
         try (LogFixture f = LogFixture.open(disk)) {
             f.log.append(LogFixture.entries(1, 200, 1, 100));
             f.log.sync();
@@ -136,8 +131,7 @@ class AppendAndReadTest {
             assertThat(f.log.lastIndex()).isEqualTo(60);
             assertThat(f.log.termAt(49)).isEqualTo(1);
             assertThat(f.log.termAt(50)).isEqualTo(3);
-            assertThat(LogFixture.same(f.log.entry(50), LogFixture.entry(50, 3, 80)))
-                    .isTrue();
+            assertSame(f.log.entry(50), LogFixture.entry(50, 3, 80), "reopened");
             f.log.truncateFrom(1);
             assertThat(f.log.lastIndex()).isZero();
             f.log.append(LogFixture.entries(1, 2, 4, 5));
@@ -149,7 +143,6 @@ class AppendAndReadTest {
 
     @Test
     void termAndVoteAreDurableAndTermIsMonotonic() {
-        SimulatedDisk disk = new SimulatedDisk();
         UUID candidate = new UUID(7, 8);
         LogFixture f = LogFixture.open(disk);
         f.log.saveTermAndVote(7, candidate);
@@ -166,7 +159,7 @@ class AppendAndReadTest {
 
     @Test
     void invalidCallsAreRejectedWithoutEffect() {
-        try (LogFixture f = LogFixture.open(new SimulatedDisk())) {
+        try (LogFixture f = LogFixture.open(disk)) {
             f.log.append(LogFixture.entries(1, 5, 2, 10));
             assertThatThrownBy(() -> f.log.append(LogFixture.entries(7, 8, 2, 10)))
                     .hasMessageContaining("cannot follow");
@@ -184,7 +177,6 @@ class AppendAndReadTest {
      */
     @Test
     void committedEntriesAreNeverTruncated() {
-        SimulatedDisk disk = new SimulatedDisk();
         LogFixture f = LogFixture.open(disk);
         f.log.append(LogFixture.entries(1, 9, 1, 20));
         f.log.committed(7);
@@ -194,8 +186,8 @@ class AppendAndReadTest {
 
         try (LogFixture again = LogFixture.open(disk.killed())) {
             assertThatThrownBy(() -> again.log.truncateFrom(6))
-                    .hasMessageContaining("entries 6 to 7 in /simulated are committed")
-                    .hasMessageContaining("restored from older copies");
+                    .hasMessageContainingAll(
+                            "entries 6 to 7 in /simulated are committed", "restored from older copies");
             assertThat(again.log.lastIndex()).isEqualTo(9);
             again.log.truncateFrom(8);
             assertThat(again.log.lastIndex()).isEqualTo(7);
@@ -219,12 +211,10 @@ class AppendAndReadTest {
                     .isInstanceOf(DirectoryInUseException.class)
                     .hasMessageContaining("in use by node node01, process "
                             + ProcessHandle.current().pid());
-            try (var files = Files.list(path)) {
-                assertThat(files)
-                        .allSatisfy(
-                                file -> assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
-                                        .isEqualTo("rw-------"));
-            }
+            assertThat(TestFiles.list(path))
+                    .map(Files::getPosixFilePermissions)
+                    .map(PosixFilePermissions::toString)
+                    .containsOnly("rw-------");
             assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(temporary.resolve("a"))))
                     .isEqualTo("rwx------");
         }
@@ -235,7 +225,7 @@ class AppendAndReadTest {
     }
 
     @Test
-    void interruptedReaderDoesNotBreakTheLog(@TempDir Path path) {
+    void interruptedReaderDoesNotBreakTheLog(@TempDir Path path) throws IOException {
         try (LogFixture f = LogFixture.open(NioDirectory.open(path), LogFixture.SMALL.withTailCacheBytes(0))) {
             f.log.append(LogFixture.entries(1, 100, 1, 200));
             f.log.sync();
@@ -246,15 +236,12 @@ class AppendAndReadTest {
             f.log.append(LogFixture.entries(101, 102, 1, 200));
             f.log.sync();
             assertThat(f.log.durableIndex()).isEqualTo(102);
-        } catch (java.io.IOException e) {
-            throw new java.io.UncheckedIOException(e);
         }
     }
 
     /** Recovery would not recognize such a record. */
     @Test
     void oversizedPayloadIsRejected() {
-        SimulatedDisk disk = new SimulatedDisk();
         try (LogFixture f = LogFixture.open(disk)) {
             f.log.append(LogFixture.entries(1, 1, 1, 10));
             long operations = disk.operations();

@@ -24,9 +24,9 @@ class BackupTest {
     }
 
     private static LogQueueModel node() {
-        LogFixture f = openLog(new SimulatedDisk());
-        f.log.saveTermAndVote(4, null);
-        return new LogQueueModel(f.log);
+        LogQueueModel model = LogQueueModel.open(new SimulatedDisk());
+        model.log.saveTermAndVote(4, null);
+        return model;
     }
 
     @Test
@@ -39,8 +39,7 @@ class BackupTest {
         model.send(2, 1, 1_200_000);
         model.snapshot();
         byte[] backup = LogFixture.backup(model.log, ORIGIN);
-        long waiting =
-                model.queues.values().stream().mapToLong(q -> q[1] - q[0]).sum();
+        long waiting = model.waiting();
         assertThat(check(backup)).isEqualTo(new BackupReader.Content(ORIGIN, model.applied, 4, waiting, backup.length));
 
         SimulatedDisk disk = new SimulatedDisk();

@@ -97,6 +97,12 @@ class BodyRepairTest {
             assertThat(report.intact()).as("%s: %s", context, report.lines()).isTrue();
         }
 
+        Node copyWithFlippedBit(long queue, long id) {
+            var copy = new Node(disk.killed());
+            flip(copy.disk, queue, id);
+            return copy;
+        }
+
         String first(String prefix, String suffix) {
             return disk.list(prefix, suffix).get(0);
         }
@@ -148,9 +154,10 @@ class BodyRepairTest {
         }
     }
 
-    private static int usedBytes(byte[] bytes) {
+    /** Returns the length without the zeros at the end. */
+    static int usedBytes(byte[] bytes) {
         int used = bytes.length;
-        while (bytes[used - 1] == 0) {
+        while (used > 0 && bytes[used - 1] == 0) {
             used--;
         }
         return used;
@@ -186,8 +193,7 @@ class BodyRepairTest {
     @Test
     void onlyTheBodiesOfTheBrokenRecordAreFetched() {
         Node peer = filled(BodyRepairTest::mixed);
-        var node = new Node(peer.disk.killed());
-        flip(node.disk, 3, 15);
+        Node node = peer.copyWithFlippedBit(3, 15);
         assertThat(node.verify().bodies()).isGreaterThan(3);
 
         assertThat(node.repairFrom()).isZero();
@@ -206,8 +212,7 @@ class BodyRepairTest {
         Node original = filled(BodyRepairTest::mixed);
         List<Node> nodes = new ArrayList<>();
         for (int id = 14; id <= 16; id++) {
-            var node = new Node(original.disk.killed());
-            flip(node.disk, queue, id);
+            Node node = original.copyWithFlippedBit(queue, id);
             node.verify();
             nodes.add(node);
         }
@@ -281,8 +286,7 @@ class BodyRepairTest {
     void aTransferThatMetDamageContinuesWithTheSameBytesAfterTheRepair() {
         Node peer = filled(BodyRepairTest::mixed);
         byte[] stream = peer.log.openSnapshotSource(snapshot -> List.of()).read(0, 1 << 20);
-        var node = new Node(peer.disk.killed());
-        flip(node.disk, 3, 15);
+        Node node = peer.copyWithFlippedBit(3, 15);
         OutgoingSnapshot transfer = node.log.openSnapshotSource(snapshot -> List.of());
         assertThatThrownBy(() -> transfer.read(0, 1 << 20)).isInstanceOf(MissingBodiesException.class);
         node.repairFrom(peer);
@@ -315,8 +319,7 @@ class BodyRepairTest {
     @Test
     void compactionLeavesADamagedFileToTheRepair() {
         Node peer = filled(BodyRepairTest::mixed);
-        var node = new Node(peer.disk.killed());
-        flip(node.disk, 1, 24);
+        Node node = peer.copyWithFlippedBit(1, 24);
         for (Node each : List.of(node, peer)) {
             each.model.take(1, 23);
             each.snapshot();
@@ -332,8 +335,7 @@ class BodyRepairTest {
     @Test
     void aRepairThatDoesNotFitChangesNothing() {
         Node peer = filled(BodyRepairTest::mixed);
-        var node = new Node(peer.disk.killed());
-        flip(node.disk, 3, 15);
+        Node node = peer.copyWithFlippedBit(3, 15);
         long missing = node.verify().bodies();
         node.disk.capacity(0);
         assertThatThrownBy(() -> node.repairFrom(peer)).isInstanceOf(NoSpaceException.class);
@@ -463,8 +465,7 @@ class BodyRepairTest {
     @Test
     void aStartPrefersTheCopiesOfARepairWhoseRecordIsAbsent() {
         Node peer = filled(BodyRepairTest::mixed);
-        var node = new Node(peer.disk.killed());
-        flip(node.disk, 3, 15);
+        Node node = peer.copyWithFlippedBit(3, 15);
         node.verify();
         BodyRepair repair = node.log.repair();
         repair.store(repair.missing(), peer.log.repair().read(repair.missing()));
@@ -486,9 +487,7 @@ class BodyRepairTest {
     @Test
     void aStartStillRefusesDamageInEntriesAfterTheSnapshot() {
         Node node = filled(BodyRepairTest::mixed);
-        for (int i = 0; i < 20; i++) {
-            node.model.send(5, 1, 900);
-        }
+        node.model.sendEntries(20, 5, 1, 900);
         node.log.sync();
         String file = flip(node.disk, 5, 10);
         assertThat(node.verify().files()).isOne();

@@ -3,12 +3,11 @@ package io.raftqueue.internal.engine.log;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
+import io.raftqueue.simulation.Threads;
 import java.util.ArrayDeque;
-import java.util.Arrays;
 import java.util.Deque;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
@@ -57,11 +56,10 @@ class BusyDiskTest {
             byte[] left = new byte[0];
             for (int owner = 1; owner <= 5; owner++) {
                 SlowDisk slow = new SlowDisk(disk);
-                LogFixture f = LogQueueModel.openLog(slow);
-                LogQueueModel model = new LogQueueModel(f.log);
-                assertThat(Arrays.equals(LogQueueModel.encode(model.queues), left))
+                LogQueueModel model = LogQueueModel.open(slow);
+                assertThat(LogQueueModel.encode(model.queues))
                         .as("state of owner %s", owner)
-                        .isTrue();
+                        .isEqualTo(left);
                 model.checkBodies("owner " + owner);
                 for (int step = 0; step < 80; step++) {
                     step(model, slow);
@@ -73,7 +71,7 @@ class BusyDiskTest {
                     closedDuringWork += unfinished.done.isDone() ? 0 : 1;
                     unfinished.resumeWhenBlocked(Thread.currentThread());
                 }
-                f.close();
+                model.close();
                 work = null;
                 drafts.clear();
             }
@@ -114,17 +112,14 @@ class BusyDiskTest {
     /** A background disk task that blocks before one of its operations until it is resumed. */
     private static final class StalledTask {
         private final CountDownLatch resume = new CountDownLatch(1);
-        private final CompletableFuture<Void> stalled = new CompletableFuture<>();
         final CompletableFuture<Void> done;
         private boolean watched;
 
         StalledTask(SlowDisk disk, int operations, Runnable task) {
             AtomicInteger left = new AtomicInteger(operations);
             Thread[] worker = new Thread[1];
-            disk.before(operation -> Thread.currentThread() == worker[0] && left.getAndDecrement() == 0, () -> {
-                stalled.complete(null);
-                ConcurrentSyncTest.awaitQuietly(resume);
-            });
+            CompletableFuture<Void> stalled = disk.stallBefore(
+                    operation -> Thread.currentThread() == worker[0] && left.getAndDecrement() == 0, resume);
             done = ConcurrentSyncTest.inNewThread(() -> {
                 worker[0] = Thread.currentThread();
                 task.run();
@@ -138,7 +133,7 @@ class BusyDiskTest {
         void resumeWhenBlocked(Thread waiting) {
             if (!done.isDone() && resume.getCount() > 0 && !watched) {
                 watched = true;
-                Thread watch = new Thread(() -> {
+                Threads.startDaemon(() -> {
                     while (!done.isDone()) {
                         Thread.State state = waiting.getState();
                         if (state == Thread.State.WAITING || state == Thread.State.BLOCKED) {
@@ -147,18 +142,12 @@ class BusyDiskTest {
                         LockSupport.parkNanos(100_000);
                     }
                 });
-                watch.setDaemon(true);
-                watch.start();
             }
         }
 
         void finish() {
             resume.countDown();
-            try {
-                done.join();
-            } catch (CompletionException e) {
-                throw new IllegalStateException(e.getCause());
-            }
+            done.join();
         }
     }
 }

@@ -11,10 +11,6 @@ final class ChecksumFixups {
 
     private ChecksumFixups() {}
 
-    private static int crc(Checksum checksum, byte[] bytes, int from, int length) {
-        return checksum.of(bytes, from, length);
-    }
-
     static void segment(byte[] bytes, SegmentHeader.Kind kind, int recordsEnd) {
         if (bytes.length < SegmentHeader.BYTES) {
             return;
@@ -47,7 +43,7 @@ final class ChecksumFixups {
         }
         ByteBuffer b = ByteBuffer.wrap(bytes);
         b.putInt(from, 0x52515801).putInt(from + 4, until - from).putLong(from + 8, 1);
-        b.putInt(until - 4, crc(FIXTURE_CHECKSUM, bytes, from, until - from - 4));
+        b.putInt(until - 4, FIXTURE_CHECKSUM.of(bytes, from, until - from - 4));
     }
 
     static void compacted(byte[] bytes) {
@@ -68,7 +64,7 @@ final class ChecksumFixups {
             return;
         }
         ByteBuffer.wrap(bytes).putLong(0, 0x5251534E41500001L).putLong(8, bytes.length);
-        ByteBuffer.wrap(bytes).putInt(bytes.length - 4, crc(FIXTURE_CHECKSUM, bytes, 0, bytes.length - 4));
+        ByteBuffer.wrap(bytes).putInt(bytes.length - 4, FIXTURE_CHECKSUM.of(bytes, 0, bytes.length - 4));
     }
 
     static void slots(byte[] bytes, int magic, Checksum checksum) {
@@ -77,7 +73,7 @@ final class ChecksumFixups {
             int length = b.getInt(at + 12);
             if (length >= 0 && length <= SlotFile.SLOT_BYTES - 20 && at + 20 + length <= bytes.length) {
                 b.putInt(at, magic);
-                b.putInt(at + 16 + length, crc(checksum, bytes, at, 16 + length));
+                b.putInt(at + 16 + length, checksum.of(bytes, at, 16 + length));
             }
         }
     }
@@ -91,7 +87,7 @@ final class ChecksumFixups {
             if (length < 0 || end < 0 || end + TransferFormat.FRAME_TRAILER_BYTES > stream.length) {
                 return;
             }
-            b.putInt(end, crc(Checksum.UNSALTED, stream, at, end - at));
+            b.putInt(end, Checksum.UNSALTED.of(stream, at, end - at));
             at = end + TransferFormat.FRAME_TRAILER_BYTES;
         }
     }

@@ -26,14 +26,10 @@ class ClosedWhileReclaimingTest {
         SlowDisk slow = new SlowDisk(disk);
         LogFixture f = LogQueueModel.openLog(slow);
         leaveTwoOfThirtyInCompactedFiles(f.log);
-        CountDownLatch compacting = new CountDownLatch(1);
         CountDownLatch resume = new CountDownLatch(1);
-        slow.before(operation -> operation.startsWith("create carried-"), () -> {
-            compacting.countDown();
-            ConcurrentSyncTest.awaitQuietly(resume);
-        });
+        var compacting = slow.stallBefore(operation -> operation.startsWith("create carried-"), resume);
         CompletableFuture<Void> reclaiming = ConcurrentSyncTest.inNewThread(f.log::reclaim);
-        compacting.await();
+        compacting.join();
 
         CompletableFuture<Void> closing = ConcurrentSyncTest.inNewThread(f::close);
 
@@ -44,7 +40,7 @@ class ClosedWhileReclaimingTest {
         reclaiming.join();
         assertThatThrownBy(f.log::reclaim).hasMessageContaining("is closed");
         assertThat(disk.operations()).as("after the close").isEqualTo(operations);
-        LogQueueModel next = new LogQueueModel(LogQueueModel.openLog(disk).log);
+        LogQueueModel next = LogQueueModel.open(disk);
         assertThat(next.waiting()).isEqualTo(2);
         next.checkBodies("the next owner");
     }
@@ -53,13 +49,12 @@ class ClosedWhileReclaimingTest {
     @Test
     void readerOfDeletedSegmentFindsCompactedCopy() throws IOException {
         SlowDisk slow = new SlowDisk(new SimulatedDisk());
-        LogFixture before = LogQueueModel.openLog(slow);
-        LogQueueModel model = new LogQueueModel(before.log);
+        LogQueueModel model = LogQueueModel.open(slow);
         model.send(2, 1, 33);
         model.sendEntries(100, 1, 4, 150);
         model.take(1, 400);
         model.snapshot();
-        before.close(); // clears the caches
+        model.close(); // clears the caches
         LogFixture f = LogQueueModel.openLog(slow);
         String first = SegmentHeader.fileName(1);
         slow.before(("read " + first)::equals, () -> {

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.engine.consensus.Entry;
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
+import io.raftqueue.simulation.Threads;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.Phaser;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -30,36 +30,14 @@ class ConcurrentSyncTest {
 
     /** Starts a sync and returns once it is stalled. */
     private CompletableFuture<Void> startStalledSync() {
-        Phaser stalled = new Phaser(2);
-        slow.before(operation -> operation.startsWith("force log-"), () -> {
-            stalled.arrive();
-            awaitQuietly(resume);
-        });
+        CompletableFuture<Void> stalled = slow.stallBefore(operation -> operation.startsWith("force log-"), resume);
         CompletableFuture<Void> sync = inNewThread(f.log::sync);
-        stalled.arriveAndAwaitAdvance();
+        stalled.join();
         return sync;
     }
 
     static CompletableFuture<Void> inNewThread(Runnable task) {
-        CompletableFuture<Void> done = new CompletableFuture<>();
-        new Thread(() -> {
-                    try {
-                        task.run();
-                        done.complete(null);
-                    } catch (Throwable e) {
-                        done.completeExceptionally(e);
-                    }
-                })
-                .start();
-        return done;
-    }
-
-    static void awaitQuietly(CountDownLatch latch) {
-        try {
-            latch.await();
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        return CompletableFuture.runAsync(task, Threads::startDaemon);
     }
 
     @Test

@@ -47,9 +47,8 @@ class CrashAtEveryOperationTest {
     private static int checkRecoveries(long firstSeed, long lastSeed) {
         int recoveries = 0;
         for (long seed = firstSeed; seed <= lastSeed; seed++) {
-            SimulatedDisk reference = new SimulatedDisk();
-            new RecordedRun(seed, STEPS).run(reference);
-            for (long n = 1; n <= reference.operations(); n++) {
+            long operations = RecordedRun.operations(seed, STEPS);
+            for (long n = 1; n <= operations; n++) {
                 SimulatedDisk disk = new SimulatedDisk().faultIn(n, Fault.POWER_CUT);
                 RecordedRun run = new RecordedRun(seed, STEPS);
                 runUntilPowerCut(n, () -> run.run(disk));
@@ -70,9 +69,8 @@ class CrashAtEveryOperationTest {
     @Test
     void powerCutAfterKillLosesNoRecoveredEntry() {
         for (long seed = 13; seed <= 14; seed++) {
-            SimulatedDisk reference = new SimulatedDisk();
-            new RecordedRun(seed, STEPS).run(reference);
-            for (long n = 20; n <= reference.operations(); n += 2) {
+            long operations = RecordedRun.operations(seed, STEPS);
+            for (long n = 20; n <= operations; n += 2) {
                 for (long m = 1; m <= 4; m++) {
                     killThenCutPower(seed, n, m);
                 }
@@ -104,9 +102,8 @@ class CrashAtEveryOperationTest {
     @Test
     void aSecondPowerCutDuringRecoveryLosesNothingEither() {
         for (long seed = 11; seed <= 12; seed++) {
-            SimulatedDisk reference = new SimulatedDisk();
-            new RecordedRun(seed, STEPS).run(reference);
-            for (long n = 1; n <= reference.operations(); n += 3) {
+            long operations = RecordedRun.operations(seed, STEPS);
+            for (long n = 1; n <= operations; n += 3) {
                 SimulatedDisk disk = new SimulatedDisk().faultIn(n, Fault.POWER_CUT);
                 RecordedRun run = new RecordedRun(seed, STEPS);
                 runUntilPowerCut(n, () -> run.run(disk));

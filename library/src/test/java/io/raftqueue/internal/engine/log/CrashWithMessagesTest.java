@@ -26,8 +26,7 @@ class CrashWithMessagesTest {
         long durable;
 
         void execute(SimulatedDisk disk, long seed) {
-            LogFixture f = LogQueueModel.openLog(disk);
-            LogQueueModel model = new LogQueueModel(f.log);
+            LogQueueModel model = LogQueueModel.open(disk);
             Random random = new Random(seed);
             for (int step = 0; step < STEPS; step++) {
                 try {
@@ -41,12 +40,12 @@ class CrashWithMessagesTest {
                 } finally {
                     // An entry that was being written at the crash may survive, so its resulting state is recorded too.
                     recordStates(model);
-                    durable = f.log.durableIndex();
+                    durable = model.log.durableIndex();
                 }
             }
-            f.close();
-            if (f.log.failure() == null) { // the next segment is preallocated after the last step, which may fail
-                durable = f.log.lastIndex();
+            model.close();
+            if (model.log.failure() == null) { // the next segment is preallocated after the last step, which may fail
+                durable = model.log.lastIndex();
             }
         }
 
@@ -58,8 +57,7 @@ class CrashWithMessagesTest {
     }
 
     private static void check(SimulatedDisk crashed, Run run, String context) {
-        LogFixture f = LogQueueModel.openLog(crashed);
-        LogQueueModel found = new LogQueueModel(f.log);
+        LogQueueModel found = LogQueueModel.open(crashed);
         assertThat(found.applied).as(context).isGreaterThanOrEqualTo(run.durable);
         if (found.applied < run.stateAfter.size()) {
             assertThat(LogQueueModel.encode(found.queues)).as(context).isEqualTo(run.stateAfter.get((int)
@@ -69,11 +67,9 @@ class CrashWithMessagesTest {
         found.send(1, 3, 40);
         found.take(2, 2);
         found.snapshot();
-        f.log.reclaim();
-        f.log.reclaim();
-        f.log.reclaim();
+        LogFixture.reclaim(found.log, 3);
         found.checkBodies(context + ", later");
-        new LogQueueModel(LogQueueModel.openLog(crashed.crash(n -> false)).log).checkBodies(context + ", and again");
+        LogQueueModel.open(crashed.crash(n -> false)).checkBodies(context + ", and again");
     }
 
     private static void injectAtEveryOperation(long seed, Fault fault) {

@@ -18,10 +18,9 @@ class DiskErrorTest {
     private static final int SEQUENCES = 400;
 
     private static void atEveryOperation(long seed, Fault fault) {
-        SimulatedDisk reference = new SimulatedDisk();
-        new RecordedRun(seed, STEPS).run(reference);
+        long operations = RecordedRun.operations(seed, STEPS);
         int failed = 0;
-        for (long n = 1; n <= reference.operations(); n++) {
+        for (long n = 1; n <= operations; n++) {
             SimulatedDisk disk = new SimulatedDisk();
             RecordedRun run = new RecordedRun(seed, STEPS);
             String context = "seed " + seed + ", " + fault + " at operation " + n;
@@ -56,9 +55,8 @@ class DiskErrorTest {
     @Test
     void stateRecoveredAfterIoErrorIsDurable() {
         for (long seed = 25; seed <= 26; seed++) {
-            SimulatedDisk reference = new SimulatedDisk();
-            new RecordedRun(seed, STEPS).run(reference);
-            for (long n = 20; n <= reference.operations(); n++) {
+            long operations = RecordedRun.operations(seed, STEPS);
+            for (long n = 20; n <= operations; n++) {
                 SimulatedDisk disk = new SimulatedDisk().faultIn(n, Fault.IO_ERROR);
                 try {
                     new RecordedRun(seed, STEPS).run(disk);
@@ -143,9 +141,8 @@ class DiskErrorTest {
 
     @Test
     void shortWritesAreContinued() {
-        SimulatedDisk reference = new SimulatedDisk();
-        new RecordedRun(24, STEPS).run(reference);
-        for (long n = 1; n <= reference.operations(); n++) {
+        long operations = RecordedRun.operations(24, STEPS);
+        for (long n = 1; n <= operations; n++) {
             SimulatedDisk disk = new SimulatedDisk().faultIn(n, Fault.SHORT_WRITE);
             RecordedRun run = new RecordedRun(24, STEPS);
             run.run(disk);
@@ -163,8 +160,7 @@ class DiskErrorTest {
         disk.faultIn(1, Fault.IO_ERROR);
         assertThatThrownBy(f.log::sync)
                 .isInstanceOf(LogFailedException.class)
-                .hasMessageContaining("syncing entries 1 to 3")
-                .hasMessageContaining("Input/output error");
+                .hasMessageContainingAll("syncing entries 1 to 3", "Input/output error");
         assertThat(f.log.failure()).isNotNull();
         assertThat(f.log.durableIndex()).isZero();
         assertThatThrownBy(f.log::sync).hasMessageContaining("has failed before");

@@ -5,14 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftqueue.internal.engine.consensus.Entry;
-import io.raftqueue.internal.engine.log.disk.DiskFile;
 import io.raftqueue.internal.engine.log.disk.NioDirectory;
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk.Fault;
 import io.raftqueue.simulation.ChildJvm;
 import java.io.BufferedReader;
-import java.io.IOException;
-import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -24,9 +21,10 @@ import org.junit.jupiter.api.io.TempDir;
  * Shows that this log has neither the eleven data-loss defects of jgroups-raft's FileBasedLog nor its large snapshots.
  */
 class EngineDefectsTest {
+    private final SimulatedDisk disk = new SimulatedDisk(true);
+
     @Test
     void fsyncIsOnUnlessItIsTurnedOff() {
-        SimulatedDisk disk = new SimulatedDisk(true);
         LogFixture f = LogFixture.open(disk);
         f.log.saveTermAndVote(1, null);
         f.log.append(LogFixture.entries(1, 3, 1, 100));
@@ -40,7 +38,6 @@ class EngineDefectsTest {
 
     @Test
     void anErrorStopsTheLogAndAShortWriteIsContinued() {
-        SimulatedDisk disk = new SimulatedDisk();
         LogFixture f = LogFixture.open(disk);
         f.log.saveTermAndVote(1, null);
         disk.faultIn(1, Fault.SHORT_WRITE);
@@ -55,14 +52,12 @@ class EngineDefectsTest {
 
     @Test
     void snapshotIsDurableBeforeSegmentsAreDeleted() {
-        SimulatedDisk disk = new SimulatedDisk(true);
-        LogFixture f = openLog(disk);
-        LogQueueModel model = new LogQueueModel(f.log);
+        LogQueueModel model = LogQueueModel.open(disk);
         model.sendEntries(50, 1, 1, 200);
         model.take(1, 50);
         int before = disk.trace().size();
         model.snapshot();
-        LogFixture.reclaim(f.log, 3);
+        LogFixture.reclaim(model.log, 3);
         List<String> trace = disk.trace().subList(before, disk.trace().size());
         String name = SnapshotFile.fileName(51);
         int forced = trace.indexOf("force " + name + ".tmp");
@@ -77,11 +72,10 @@ class EngineDefectsTest {
 
     @Test
     void nothingIsAppliedTwiceAfterSnapshotAndCrash() {
-        SimulatedDisk disk = new SimulatedDisk();
-        LogQueueModel model = new LogQueueModel(openLog(disk).log);
+        LogQueueModel model = LogQueueModel.open(disk);
         model.sendEntries(20, 1, 1, 50);
         model.snapshot();
-        LogQueueModel again = new LogQueueModel(openLog(disk.crash(n -> false)).log);
+        LogQueueModel again = LogQueueModel.open(disk.crash(n -> false));
         assertThat(again.applied).isEqualTo(20);
         assertThat(again.queues.get(1L)).containsExactly(1, 21);
         assertThat(again.log.entry(20)).as("the entries may still be there").isNotNull();
@@ -89,7 +83,6 @@ class EngineDefectsTest {
 
     @Test
     void aFlippedBitIsNeverServed() {
-        SimulatedDisk disk = new SimulatedDisk();
         LogFixture f = LogFixture.open(disk);
         f.log.append(LogFixture.entries(1, 10, 1, 100));
         f.close();
@@ -102,16 +95,14 @@ class EngineDefectsTest {
 
     @Test
     void droppingThePrefixCopiesNothing() {
-        SimulatedDisk disk = new SimulatedDisk(true);
-        LogFixture f = openLog(disk);
-        LogQueueModel model = new LogQueueModel(f.log);
+        LogQueueModel model = LogQueueModel.open(disk);
         model.sendEntries(200, 1, 1, 200);
         model.take(1, 200);
         model.snapshot();
-        f.log.reclaim();
-        f.log.reclaim();
+        model.log.reclaim();
+        model.log.reclaim();
         int before = disk.trace().size();
-        f.log.reclaim();
+        model.log.reclaim();
         assertThat(disk.trace().subList(before, disk.trace().size()))
                 .isNotEmpty()
                 .allMatch(op -> op.startsWith("delete ") || op.equals("sync directory"));
@@ -122,8 +113,7 @@ class EngineDefectsTest {
         Process holder = ChildJvm.of(DirectoryHolder.class, directory.toString())
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
-        try (BufferedReader out =
-                new BufferedReader(new InputStreamReader(holder.getInputStream(), StandardCharsets.US_ASCII))) {
+        try (BufferedReader out = holder.inputReader(StandardCharsets.US_ASCII)) {
             assertThat(out.readLine()).isEqualTo("held");
             assertThatThrownBy(() -> LogFixture.open(NioDirectory.open(directory)))
                     .isInstanceOf(DirectoryInUseException.class)
@@ -185,23 +175,18 @@ class EngineDefectsTest {
 
     @Test
     void anInstalledSnapshotSurvivesTheNextRestart() {
-        LogQueueModel leader = new LogQueueModel(openLog(new SimulatedDisk()).log);
+        LogQueueModel leader = LogQueueModel.open(new SimulatedDisk());
         leader.send(1, 5, 40);
         leader.snapshot();
-        SimulatedDisk disk = new SimulatedDisk();
         LogFixture f = openLog(disk);
-        IncomingSnapshot receiver = f.log.receiveSnapshot();
-        try (OutgoingSnapshot source = leader.log.openSnapshotSource(snapshot -> List.of())) {
-            receiver.write(0, source.read(0, 1 << 20));
-        }
-        receiver.install();
+        LogFixture.install(leader.log, f.log, 1 << 20);
         LogQueueModel follower = new LogQueueModel(f.log);
         follower.send(1, 1, 10);
         f.log.sync();
         SimulatedDisk next = disk;
         for (int restart = 1; restart <= 3; restart++) {
             next = next.crash(n -> false);
-            LogQueueModel again = new LogQueueModel(openLog(next).log);
+            LogQueueModel again = LogQueueModel.open(next);
             assertThat(again.log.lastIndex()).isEqualTo(2);
             assertThat(again.queues.get(1L)).containsExactly(1, 7);
             again.checkBodies("restart " + restart);
@@ -210,8 +195,7 @@ class EngineDefectsTest {
 
     @Test
     void unpublishedTemporaryFilesAreIgnored() {
-        SimulatedDisk disk = new SimulatedDisk();
-        LogQueueModel model = new LogQueueModel(openLog(disk).log);
+        LogQueueModel model = LogQueueModel.open(disk);
         model.send(1, 3, 40);
         model.snapshot();
         model.send(1, 3, 40);
@@ -220,7 +204,7 @@ class EngineDefectsTest {
         crashed.put(SnapshotFile.fileName(2) + ".tmp", new byte[10]);
         crashed.put("log-000000000001.idx.tmp", new byte[0]);
         crashed.put("carried-000000000001.seg.tmp", new byte[100]);
-        LogQueueModel again = new LogQueueModel(openLog(crashed).log);
+        LogQueueModel again = LogQueueModel.open(crashed);
         assertThat(again.queues.get(1L)).containsExactly(1, 7);
         again.checkBodies("with left-overs");
         assertThat(crashed.list()).noneMatch(name -> name.endsWith(".tmp"));
@@ -228,7 +212,6 @@ class EngineDefectsTest {
 
     @Test
     void aCommitIndexAheadOfTheDiskDoesNoHarm() {
-        SimulatedDisk disk = new SimulatedDisk();
         LogFixture f = LogFixture.open(disk);
         f.log.saveTermAndVote(1, null);
         f.log.append(LogFixture.entries(1, 3, 1, 100));
@@ -242,16 +225,14 @@ class EngineDefectsTest {
     }
 
     @Test
-    void snapshotSizeIsIndependentOfBacklog() throws IOException {
-        List<Long> sizes = new ArrayList<>();
+    void snapshotSizeIsIndependentOfBacklog() {
+        List<Integer> sizes = new ArrayList<>();
         for (int waiting : new int[] {10, 1000}) {
-            SimulatedDisk disk = new SimulatedDisk();
-            LogQueueModel model = new LogQueueModel(openLog(disk).log);
+            var own = new SimulatedDisk();
+            LogQueueModel model = LogQueueModel.open(own);
             model.send(1, waiting, 200);
             model.snapshot();
-            try (DiskFile snapshot = disk.open(SnapshotFile.fileName(1))) {
-                sizes.add(snapshot.size());
-            }
+            sizes.add(own.bytes(SnapshotFile.fileName(1)).length);
         }
         assertThat(sizes)
                 .as("bytes of a snapshot, with 10 and 1,000 messages of 200 bytes waiting")

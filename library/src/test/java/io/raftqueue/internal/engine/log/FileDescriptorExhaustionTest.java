@@ -64,20 +64,19 @@ class FileDescriptorExhaustionTest {
 
         public static void main(String[] arguments) throws Exception {
             Path directory = Path.of(arguments[0]);
-            LogFixture f = LogFixture.open(NioDirectory.open(directory), OPTIONS, LogQueueModel.BODIES);
-            LogQueueModel model = new LogQueueModel(f.log);
+            LogQueueModel model = LogQueueModel.open(NioDirectory.open(directory), OPTIONS);
             work(model); // loads all classes now, because loading from a directory needs descriptors
             Deque<FileInputStream> openFiles = new ArrayDeque<>();
             exhaustDescriptors(openFiles);
 
-            long last = f.log.lastIndex();
+            long last = model.log.lastIndex();
             try {
                 model.send(2, 20, 300); // needs a new segment
                 throw new IllegalStateException("the entry was written although no descriptor is free");
             } catch (NoSpaceException rejected) {
                 System.out.println("refused while there was none");
             }
-            if (f.log.lastIndex() != last) {
+            if (model.log.lastIndex() != last) {
                 throw new IllegalStateException("the entry was rejected but written");
             }
             Thread reader = Thread.currentThread();
@@ -86,12 +85,11 @@ class FileDescriptorExhaustionTest {
             later.join();
             work(model);
 
-            if (f.log.failure() != null) {
-                throw new IllegalStateException(f.log.failure());
+            if (model.log.failure() != null) {
+                throw new IllegalStateException(model.log.failure());
             }
-            f.close();
-            LogFixture again = LogFixture.open(NioDirectory.open(directory), OPTIONS, LogQueueModel.BODIES);
-            new LogQueueModel(again.log).checkBodies("after a restart");
+            model.close();
+            LogQueueModel.open(NioDirectory.open(directory), OPTIONS).checkBodies("after a restart");
             System.out.println("all there");
             System.exit(0);
         }

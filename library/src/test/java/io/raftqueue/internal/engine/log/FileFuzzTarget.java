@@ -7,6 +7,7 @@ import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.Consumer;
 
 /**
  * Fuzzes one file of the data directory. The first input byte selects whether the rest gets valid checksums
@@ -18,15 +19,11 @@ final class FileFuzzTarget implements FuzzTarget {
         boolean takes(byte[] file) throws IOException;
     }
 
-    interface ChecksumFixer {
-        void put(byte[] file);
-    }
-
     private final List<byte[]> seeds = new ArrayList<>();
-    private final ChecksumFixer fixer;
+    private final Consumer<byte[]> fixer;
     private final Reader reader;
 
-    FileFuzzTarget(List<byte[]> files, ChecksumFixer fixer, Reader reader) {
+    FileFuzzTarget(List<byte[]> files, Consumer<byte[]> fixer, Reader reader) {
         for (byte[] file : files) {
             byte[] seed = new byte[1 + file.length];
             System.arraycopy(file, 0, seed, 1, file.length);
@@ -48,7 +45,7 @@ final class FileFuzzTarget implements FuzzTarget {
         }
         byte[] file = Arrays.copyOfRange(input, 1, input.length);
         if ((input[0] & 1) != 0) {
-            fixer.put(file);
+            fixer.accept(file);
         }
         try {
             return reader.takes(file);

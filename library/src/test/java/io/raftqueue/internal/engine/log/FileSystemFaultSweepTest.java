@@ -73,8 +73,8 @@ class FileSystemFaultSweepTest {
 
     private void run(String name, Consumer<LogQueueModel> work) throws IOException {
         try (NioDirectory disk = NioDirectory.open(system.wrap(root.resolve(name)));
-                LogFixture fixture = LogFixture.open(disk, OPTIONS, LogQueueModel.BODIES)) {
-            work.accept(new LogQueueModel(fixture.log));
+                LogQueueModel model = LogQueueModel.open(disk, OPTIONS)) {
+            work.accept(model);
         }
     }
 
@@ -107,10 +107,7 @@ class FileSystemFaultSweepTest {
         if (Files.exists(data)) {
             PortableFiles.deleteTree(data);
         }
-        Files.createDirectory(data);
-        for (Path file : TestFiles.list(root.resolve("original"))) {
-            Files.copy(file, data.resolve(file.getFileName()));
-        }
+        TestFiles.copy(root.resolve("original"), data);
     }
 
     private void sweep(Fault fault, Predicate<Operation> selected) throws IOException {

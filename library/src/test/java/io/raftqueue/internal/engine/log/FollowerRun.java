@@ -43,21 +43,20 @@ final class FollowerRun {
 
     FollowerRun(long seed) {
         random = new Random(seed);
-        leader = new LogQueueModel(LogQueueModel.openLog(new SimulatedDisk()).log);
+        leader = LogQueueModel.open(new SimulatedDisk());
     }
 
     void run(SimulatedDisk disk, int steps, Runnable afterEachStep) {
-        LogFixture f = LogQueueModel.openLog(disk);
-        LogQueueModel follower = new LogQueueModel(f.log);
+        LogQueueModel follower = LogQueueModel.open(disk);
         for (int step = 0; step < steps; step++) {
             try {
-                step(f.log, follower);
+                step(follower.log, follower);
             } catch (NoSpaceException rejected) {
                 rejections++;
             }
             afterEachStep.run();
         }
-        f.close();
+        follower.close();
         durableFloor = written.size();
     }
 
@@ -221,9 +220,7 @@ final class FollowerRun {
                         .as("%s: durable up to %s", context, durableFloor)
                         .isBetween(durableFloor, (long) written.size());
                 for (Entry entry : f.all()) {
-                    assertThat(LogFixture.same(entry, written.get((int) entry.index() - 1)))
-                            .as("%s: entry %s", context, entry)
-                            .isTrue();
+                    LogFixture.assertSame(entry, written.get((int) entry.index() - 1), context);
                 }
             }
             boolean kept = f.log.term() == savedTerm && Objects.equals(f.log.votedFor(), savedVote);
@@ -239,13 +236,10 @@ final class FollowerRun {
             }
             follower.applyTo(leader.applied);
             follower.snapshot();
-            f.log.reclaim();
-            f.log.reclaim();
-            f.log.reclaim();
+            LogFixture.reclaim(f.log, 3);
             follower.checkBodies(context + ", later");
         }
-        try (LogFixture again = LogQueueModel.openLog(crashed.crash(n -> false))) {
-            LogQueueModel follower = new LogQueueModel(again.log);
+        try (LogQueueModel follower = LogQueueModel.open(crashed.crash(n -> false))) {
             assertThat(LogQueueModel.encode(follower.queues))
                     .as(context)
                     .isEqualTo(LogQueueModel.encode(leader.queues));

@@ -20,14 +20,14 @@ class FullDiskTest {
     private static final LogOptions OPTIONS =
             LogFixture.SMALL.withSegmentBytes(64 << 10).withWatermark(512 << 10, 0.9);
 
+    private SimulatedDisk disk = new SimulatedDisk();
+
     @Test
     void takesDrainFullDiskAndSpaceIsReclaimed() {
-        SimulatedDisk disk = new SimulatedDisk().capacity(2 << 20);
-        LogFixture f = LogFixture.open(disk, OPTIONS, LogQueueModel.BODIES);
-        LogQueueModel model = new LogQueueModel(f.log);
-        f.log.reclaim();
+        LogQueueModel model = LogQueueModel.open(disk.capacity(2 << 20), OPTIONS);
+        model.log.reclaim();
         assertThat(disk.list()).contains(DiskReserve.NAME);
-        while (!f.log.disk().belowWatermark()) {
+        while (!model.log.disk().belowWatermark()) {
             model.send(1, 4, 500);
         }
         assertThat(model.waiting()).isGreaterThan(1000);
@@ -41,15 +41,14 @@ class FullDiskTest {
         }
         // The reserve also has space for the snapshot that frees the segments.
         model.snapshot();
-        LogFixture.reclaim(f.log, 3);
-        assertThat(f.log.failure()).isNull();
-        assertThat(f.log.disk().belowWatermark()).isFalse();
-        assertThat(f.log.hasSpaceFor(100_000)).isTrue();
+        LogFixture.reclaim(model.log, 3);
+        assertThat(model.log.failure()).isNull();
+        assertThat(model.log.disk().belowWatermark()).isFalse();
+        assertThat(model.log.hasSpaceFor(100_000)).isTrue();
         model.send(1, 4, 500);
-        f.log.sync();
-        f.close();
-        LogFixture again = LogFixture.open(disk.crash(n -> false), OPTIONS, LogQueueModel.BODIES);
-        new LogQueueModel(again.log).checkBodies("after it");
+        model.log.sync();
+        model.close();
+        LogQueueModel.open(disk.crash(n -> false), OPTIONS).checkBodies("after it");
     }
 
     /**
@@ -59,11 +58,9 @@ class FullDiskTest {
     @Test
     @Tag("gate")
     void essentialWritesNeverLackSpace() {
-        SimulatedDisk disk = new SimulatedDisk().capacity(6 << 20);
-        LogFixture f = LogFixture.open(disk, OPTIONS.withSegmentBytes(128 << 10), LogQueueModel.BODIES);
-        LogQueueModel model = new LogQueueModel(f.log);
-        f.log.reclaim();
-        while (!f.log.disk().belowWatermark()) {
+        LogQueueModel model = LogQueueModel.open(disk.capacity(6 << 20), OPTIONS.withSegmentBytes(128 << 10));
+        model.log.reclaim();
+        while (!model.log.disk().belowWatermark()) {
             model.send(1 + model.applied % 20, 200, 10);
         }
         disk.put("foreign", new byte[(int) disk.usableBytes()]);
@@ -75,26 +72,25 @@ class FullDiskTest {
                 model.send(21, 1, 10); // a requeued message
             }
             if (step % 500 == 0) { // every three seconds, a third of a segment later
-                if (f.log.snapshotWouldFreeSpace()) {
+                if (model.log.snapshotWouldFreeSpace()) {
                     model.snapshot();
                 }
-                f.log.reclaim();
+                model.log.reclaim();
                 model.take(21, 10);
             }
         }
 
         assertThat(before).isGreaterThan(200_000);
-        assertThat(f.log.failure()).isNull();
-        f.close();
+        assertThat(model.log.failure()).isNull();
+        model.close();
     }
 
     @Test
     void releasedReserveIsNotAvailableToSends() {
-        SimulatedDisk disk = new SimulatedDisk().capacity(2 << 20);
+        disk.capacity(2 << 20);
         // After a segment is allocated from the reserve, the remainder exceeds this watermark.
-        LogFixture f = LogFixture.open(disk, OPTIONS.withWatermark(32 << 10, 0.9), LogQueueModel.BODIES);
-        LogQueueModel model = new LogQueueModel(f.log);
-        f.log.reclaim();
+        LogQueueModel model = LogQueueModel.open(disk, OPTIONS.withWatermark(32 << 10, 0.9));
+        model.log.reclaim();
         while (model.waiting() < 1_500) {
             model.send(1, 4, 500);
         }
@@ -103,27 +99,25 @@ class FullDiskTest {
             model.take(1, 1);
             model.log.sync();
         }
-        assertThat(disk.usableBytes()).as("%s", f.log.disk()).isGreaterThan(32 << 10);
-        assertThat(f.log.disk().belowWatermark())
-                .as("%s, reserve released", f.log.disk())
+        assertThat(disk.usableBytes()).as("%s", model.log.disk()).isGreaterThan(32 << 10);
+        assertThat(model.log.disk().belowWatermark())
+                .as("%s, reserve released", model.log.disk())
                 .isTrue();
         while (model.waiting() > 0) {
             model.take(1, 10);
             model.log.sync();
         }
         model.snapshot();
-        LogFixture.reclaim(f.log, 3);
-        assertThat(f.log.disk().belowWatermark())
-                .as("%s, drained", f.log.disk())
+        LogFixture.reclaim(model.log, 3);
+        assertThat(model.log.disk().belowWatermark())
+                .as("%s, drained", model.log.disk())
                 .isFalse();
-        f.close();
+        model.close();
     }
 
     @Test
     void fullDiskRejectsAppendsButAllowsRestart() {
-        SimulatedDisk disk = new SimulatedDisk();
-        LogFixture f = LogFixture.open(disk, OPTIONS, LogQueueModel.BODIES);
-        LogQueueModel model = new LogQueueModel(f.log);
+        LogQueueModel model = LogQueueModel.open(disk, OPTIONS);
         model.send(1, 10, 500);
         disk.capacity(disk.totalBytes() - disk.usableBytes());
         assertThatThrownBy(() -> {
@@ -133,11 +127,11 @@ class FullDiskTest {
                 })
                 .isInstanceOf(NoSpaceException.class)
                 .hasMessageContaining("resumes when space is available");
-        assertThat(f.log.hasSpaceFor(100_000)).isFalse();
-        assertThat(f.log.failure()).isNull();
-        f.log.saveTermAndVote(9, null);
-        long last = f.log.lastIndex();
-        f.close();
+        assertThat(model.log.hasSpaceFor(100_000)).isFalse();
+        assertThat(model.log.failure()).isNull();
+        model.log.saveTermAndVote(9, null);
+        long last = model.log.lastIndex();
+        model.close();
         SimulatedDisk full = disk.killed();
         LogFixture again = LogFixture.open(full, OPTIONS, LogQueueModel.BODIES);
         assertThat(again.log.lastIndex()).as("startup needs no free space").isEqualTo(last);
@@ -148,7 +142,7 @@ class FullDiskTest {
     /** A disk can be overcommitted, so that releasing the reserve frees no usable space. */
     @Test
     void runningOutOfSpaceAtAppendIsNotFatal() {
-        SimulatedDisk disk = new SimulatedDisk().capacity(2 << 20);
+        disk.capacity(2 << 20);
         LogFixture f = LogFixture.open(disk, OPTIONS);
         f.log.reclaim();
         long used = disk.totalBytes() - disk.usableBytes();
@@ -175,12 +169,11 @@ class FullDiskTest {
         int rejections = 0;
         for (int full = 1; full <= 12; full++) {
             for (int cut = 1; cut <= 12; cut++) {
-                SimulatedDisk disk = new SimulatedDisk();
-                LogFixture f = LogQueueModel.openLog(disk);
-                LogQueueModel model = new LogQueueModel(f.log);
+                disk = new SimulatedDisk();
+                LogQueueModel model = LogQueueModel.open(disk);
                 model.send(1, 7, 500);
                 model.send(1, 7, 500);
-                f.log.sync();
+                model.log.sync();
                 disk.faultIn(full, SimulatedDisk.Fault.NO_SPACE);
                 try {
                     model.snapshot();
@@ -213,7 +206,6 @@ class FullDiskTest {
      */
     @Test
     void savingClockOnFullDiskIsNotFatal() {
-        SimulatedDisk disk = new SimulatedDisk();
         ClockCheckpoint before = new ClockCheckpoint(1, 1_000, 5, true);
         try (LogFixture f = LogFixture.open(disk)) {
             f.log.saveClock(before);
@@ -232,7 +224,7 @@ class FullDiskTest {
     @Test
     void gracefulShutdownOnFullDiskIsNotFatal() {
         for (int full = 1; full <= 8; full++) {
-            SimulatedDisk disk = new SimulatedDisk();
+            disk = new SimulatedDisk();
             LogFixture f = LogFixture.open(disk);
             f.log.append(LogFixture.entries(1, 4, 1, 100));
             f.log.sync();
@@ -247,7 +239,7 @@ class FullDiskTest {
     @Test
     void reserveCoversTruncation() {
         for (int full = 1; full <= 10; full++) {
-            SimulatedDisk disk = new SimulatedDisk();
+            disk = new SimulatedDisk();
             try (LogFixture f = LogFixture.open(disk)) {
                 f.log.reclaim();
                 f.log.append(LogFixture.entries(1, 60, 1, 100)); // spans several segments
@@ -267,8 +259,8 @@ class FullDiskTest {
     /** Up to 0.6.0, rewrites could use up the reserve and all other space except the margin for snapshots. */
     @Test
     void aDiskWithNothingButTheMarginIsDrained() {
-        SimulatedDisk disk = new SimulatedDisk().capacity(12 << 20);
-        LogQueueModel model = fillWithoutReserve(disk);
+        disk.capacity(12 << 20);
+        LogQueueModel model = fillWithoutReserve();
 
         for (int take = 0; take < 2_000; take++) { // more than the last segment holds
             assertThat(model.log.hasSpaceFor(100)).isTrue();
@@ -283,8 +275,7 @@ class FullDiskTest {
     /** A third of each segment is needed. If the snapshot is larger than the free space, only compaction can make room for it. */
     @Test
     void aDiskWithoutAReserveCompactsSegmentsThatAreHalfGarbage() {
-        SimulatedDisk disk = new SimulatedDisk().capacity(2 << 20);
-        LogQueueModel model = new LogQueueModel(LogFixture.open(disk, OPTIONS, LogQueueModel.BODIES).log);
+        LogQueueModel model = LogQueueModel.open(disk.capacity(2 << 20), OPTIONS);
         while (model.log.sizeInBytes() < 1 << 20) {
             model.send(model.applied % 3 == 0 ? 2 : 1, 1, 1_000);
         }
@@ -301,8 +292,7 @@ class FullDiskTest {
     /** There is space for the live messages of one segment, but not for those of all. */
     @Test
     void compactionKeepsWhatItHasCopiedWhenSpaceRunsOut() {
-        SimulatedDisk disk = new SimulatedDisk().capacity(4 << 20);
-        LogQueueModel model = new LogQueueModel(LogFixture.open(disk, OPTIONS, LogQueueModel.BODIES).log);
+        LogQueueModel model = LogQueueModel.open(disk.capacity(4 << 20), OPTIONS);
         model.log.reclaim();
         while (model.log.sizeInBytes() < 3 << 20) {
             model.send(model.applied % 5 == 0 ? 2 : 1, 1, 1_000);
@@ -321,8 +311,7 @@ class FullDiskTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aFileWhoseCopyDoesNotFitDoesNotKeepLaterOnesFromCompaction(boolean compacted) {
-        SimulatedDisk disk = new SimulatedDisk().capacity(2 << 20);
-        LogQueueModel model = new LogQueueModel(LogFixture.open(disk, OPTIONS, LogQueueModel.BODIES).log);
+        LogQueueModel model = LogQueueModel.open(disk.capacity(2 << 20), OPTIONS);
         model.send(3, 1, 10_000);
         for (int queue = 10; queue < 210; queue++) {
             model.send(queue, 1, 20);
@@ -354,8 +343,7 @@ class FullDiskTest {
     /** Few of the messages leave, long after their segments were found too full to compact. */
     @Test
     void anOldSegmentIsCompactedSoonAfterItsLargeMessagesAreTaken() {
-        LogQueueModel model =
-                new LogQueueModel(LogFixture.open(new SimulatedDisk(), OPTIONS, LogQueueModel.BODIES).log);
+        LogQueueModel model = LogQueueModel.open(new SimulatedDisk(), OPTIONS);
         for (int i = 0; i < 50; i++) {
             model.send(1, 1, 10_000);
             model.send(2, 9, 20);
@@ -376,9 +364,9 @@ class FullDiskTest {
     }
 
     /** Sends two messages to queue 1 for each to queue 2, until the log has no space for the smallest entry. */
-    private static LogQueueModel fillWithoutReserve(SimulatedDisk disk) {
+    private LogQueueModel fillWithoutReserve() {
         LogOptions options = LogFixture.SMALL.withSegmentBytes(4 << 20).withWatermark(1 << 20, 0.9);
-        LogQueueModel model = new LogQueueModel(LogFixture.open(disk, options, LogQueueModel.BODIES).log);
+        LogQueueModel model = LogQueueModel.open(disk, options);
         long margin = SegmentPreallocator.margin(options.segmentBytes());
         while (disk.usableBytes() >= margin + (64 << 10) || model.log.sizeInBytes() < model.log.diskBytes()) {
             model.send(model.applied % 3 == 0 ? 2 : 1, 1, 20_000);

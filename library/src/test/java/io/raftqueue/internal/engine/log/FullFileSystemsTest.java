@@ -42,46 +42,43 @@ class FullFileSystemsTest {
     void takesContinueAndLogDoesNotFail(SmallDisk.Kind kind) throws Exception {
         try (SmallDisk disk = SmallDisk.mountOrSkip(kind, directory, 400)) {
             Path data = disk.mountPoint().resolve("data");
-            LogFixture f = LogFixture.open(NioDirectory.open(data), OPTIONS, LogQueueModel.BODIES);
-            LogQueueModel model = new LogQueueModel(f.log);
+            LogQueueModel model = LogQueueModel.open(NioDirectory.open(data), OPTIONS);
             for (int i = 0; i < 3_000; i++) {
                 model.send(1 + i % 3, 2, 500);
             }
-            f.log.reclaim(); // creates the reserve
-            f.close();
+            model.log.reclaim(); // creates the reserve
+            model.close();
             SystemCommand.run(
                     "cp",
                     "-a",
                     data.toString(),
                     disk.mountPoint().resolve("backup").toString());
-            f = LogFixture.open(NioDirectory.open(data), OPTIONS, LogQueueModel.BODIES);
-            model = new LogQueueModel(f.log);
-            f.log.reclaim(); // the copy shares the blocks of the reserve
+            model = LogQueueModel.open(NioDirectory.open(data), OPTIONS);
+            model.log.reclaim(); // the copy shares the blocks of the reserve
             disk.fill();
 
             long before = model.waiting();
             tryTaking(model, 2_000);
-            assertThat(f.log.failure()).as("on a full disk").isNull();
+            assertThat(model.log.failure()).as("on a full disk").isNull();
             long taken = before - model.waiting();
             System.out.println(kind + ": " + taken + " of 2000 taken on the full disk");
             assertThat(taken).isGreaterThan(1_000);
 
-            long durable = f.log.durableIndex();
-            f.close();
-            f = LogFixture.open(NioDirectory.open(data), OPTIONS, LogQueueModel.BODIES);
-            assertThat(f.log.lastIndex()).as("a start on the full disk").isGreaterThanOrEqualTo(durable);
-            model = new LogQueueModel(f.log);
+            long durable = model.log.durableIndex();
+            model.close();
+            model = LogQueueModel.open(NioDirectory.open(data), OPTIONS);
+            assertThat(model.log.lastIndex()).as("a start on the full disk").isGreaterThanOrEqualTo(durable);
             tryTaking(model, 20);
 
             disk.free();
             model.send(1, 10, 1_000);
-            f.log.sync();
-            assertThat(f.log.durableIndex()).isEqualTo(f.log.lastIndex());
-            assertThat(f.log.failure()).isNull();
-            f.close();
-            f = LogFixture.open(NioDirectory.open(data), OPTIONS, LogQueueModel.BODIES);
-            new LogQueueModel(f.log).checkBodies(kind + ", after it");
-            f.close();
+            model.log.sync();
+            assertThat(model.log.durableIndex()).isEqualTo(model.log.lastIndex());
+            assertThat(model.log.failure()).isNull();
+            model.close();
+            model = LogQueueModel.open(NioDirectory.open(data), OPTIONS);
+            model.checkBodies(kind + ", after it");
+            model.close();
         }
     }
 }

@@ -21,17 +21,16 @@ import org.junit.jupiter.api.Test;
 class GoldenBytesTest {
     private static final UUID INCARNATION = UUID.fromString("00112233-4455-6677-8899-aabbccddeeff");
     private static final Checksum CHECKSUM = new Checksum(INCARNATION);
+    private static final StoredSnapshot STORED =
+            new StoredSnapshot(42, 5, 1000, EncodedState.of(new byte[] {1, 2, 3}), new byte[] {9});
+    private static final List<LiveQueue> QUEUES = List.of(new LiveQueue(77, 11, 14));
 
     private static String hex(byte[] bytes) {
         return HexFormat.of().formatHex(bytes);
     }
 
     private static String used(byte[] bytes) {
-        int length = bytes.length;
-        while (length > 0 && bytes[length - 1] == 0) {
-            length--;
-        }
-        return hex(Arrays.copyOf(bytes, length));
+        return hex(Arrays.copyOf(bytes, BodyRepairTest.usedBytes(bytes)));
     }
 
     private static byte[] slot(SimulatedDisk disk, String name, int slot) {
@@ -99,13 +98,7 @@ class GoldenBytesTest {
         WireWriter list = new WireWriter(10);
         list.putVarint(1).putLong(77);
         runs.write(list);
-        SnapshotFile file = new SnapshotFile(
-                new StoredSnapshot(42, 5, 1000, EncodedState.of(new byte[] {1, 2, 3}), new byte[] {9}),
-                0,
-                2,
-                40,
-                List.of(new LiveQueue(77, 11, 14)),
-                EncodedState.of(list.toByteArray()));
+        var file = new SnapshotFile(STORED, 0, 2, 40, QUEUES, EncodedState.of(list.toByteArray()));
         assertThat(hex(SnapshotBytes.file(file, CHECKSUM))).isEqualTo(SNAPSHOT);
         SimulatedDisk disk = new SimulatedDisk();
         disk.put(SnapshotFile.fileName(42), HexFormat.of().parseHex(SNAPSHOT));
@@ -137,13 +130,7 @@ class GoldenBytesTest {
 
     @Test
     void firstFrameOfATransfer() {
-        SnapshotFile file = new SnapshotFile(
-                new StoredSnapshot(42, 5, 1000, EncodedState.of(new byte[] {1, 2, 3}), new byte[] {9}),
-                42,
-                0,
-                43,
-                List.of(new LiveQueue(77, 11, 14)),
-                SnapshotFile.NO_RUNS);
+        var file = new SnapshotFile(STORED, 42, 0, 43, QUEUES, SnapshotFile.NO_RUNS);
         TransferredSnapshot transferred = new TransferredSnapshot(file, List.of(new MessageRange(77, 6, 2)));
         assertThat(TransferFormat.MAGIC).isEqualTo(0x5251584645520002L); // "RQXFER"
         assertThat(hex(SnapshotBytes.firstFrame(transferred))).isEqualTo(FIRST_FRAME);

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.log;
 
+import static io.raftqueue.internal.engine.log.ChecksumFixups.FIXTURE_CHECKSUM;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -26,14 +27,13 @@ class InvalidSnapshotTest {
     private static SnapshotFile read(byte[] file, long index) throws Exception {
         SimulatedDisk disk = new SimulatedDisk();
         disk.put(SnapshotFile.fileName(index), file);
-        return SnapshotBytes.read(disk, SnapshotFile.fileName(index), ChecksumFixups.FIXTURE_CHECKSUM);
+        return SnapshotBytes.read(disk, SnapshotFile.fileName(index), FIXTURE_CHECKSUM);
     }
 
     @Test
     void validSnapshotIsRead() throws Exception {
-        byte[] file = SnapshotBytes.file(GOOD, ChecksumFixups.FIXTURE_CHECKSUM);
-        assertThat(SnapshotBytes.file(read(file, 42), ChecksumFixups.FIXTURE_CHECKSUM))
-                .isEqualTo(file);
+        byte[] file = SnapshotBytes.file(GOOD, FIXTURE_CHECKSUM);
+        assertThat(SnapshotBytes.file(read(file, 42), FIXTURE_CHECKSUM)).isEqualTo(file);
     }
 
     @ParameterizedTest
@@ -58,13 +58,8 @@ class InvalidSnapshotTest {
             long runsFrom,
             long offset,
             String reason) {
-        SnapshotFile file = new SnapshotFile(
-                new StoredSnapshot(index, term, time, EncodedState.of(new byte[3]), new byte[2]),
-                logStart,
-                firstSegment,
-                runsFrom,
-                List.of(),
-                SnapshotFile.NO_RUNS);
+        var snapshot = new StoredSnapshot(index, term, time, EncodedState.of(new byte[3]), new byte[2]);
+        var file = new SnapshotFile(snapshot, logStart, firstSegment, runsFrom, List.of(), SnapshotFile.NO_RUNS);
         assertRejected(file, offset, reason);
     }
 
@@ -77,13 +72,8 @@ class InvalidSnapshotTest {
         "2, 0, 9223372036854775807, queue 2 with messages 0 to 9223372036854775806"
     })
     void everyQueueIsValidated(long uid, long head, long next, String reason) {
-        SnapshotFile file = new SnapshotFile(
-                GOOD.snapshot(),
-                7,
-                2,
-                40,
-                List.of(new LiveQueue(1, 11, 14), new LiveQueue(uid, head, next)),
-                SnapshotFile.NO_RUNS);
+        var queues = List.of(new LiveQueue(1, 11, 14), new LiveQueue(uid, head, next));
+        var file = new SnapshotFile(GOOD.snapshot(), 7, 2, 40, queues, SnapshotFile.NO_RUNS);
         assertRejected(file, 64 + 4 + 3 + 4 + 2 + 4 + 24, reason);
     }
 
@@ -112,16 +102,14 @@ class InvalidSnapshotTest {
         f.close();
         SnapshotFile file =
                 new SnapshotFile(GOOD.snapshot(), 0, 0, 1, List.of(new LiveQueue(1, 13, 14)), EncodedState.of(runs));
-        disk.put(SnapshotFile.fileName(42), SnapshotBytes.file(file, ChecksumFixups.FIXTURE_CHECKSUM));
-        assertThatThrownBy(() -> LogFixture.open(disk))
-                .isInstanceOf(CorruptLogException.class)
-                .hasMessageContaining("/simulated/snapshot-000000000042.snap is damaged")
-                .hasMessageContaining("do not fit together");
+        disk.put(SnapshotFile.fileName(42), SnapshotBytes.file(file, FIXTURE_CHECKSUM));
+        LogCorruptionTest.assertCorrupt(
+                disk, "/simulated/snapshot-000000000042.snap is damaged", "do not fit together");
     }
 
     private static void assertRejected(SnapshotFile file, long offset, String reason) {
         long index = file.snapshot().index();
-        assertThatThrownBy(() -> read(SnapshotBytes.file(file, ChecksumFixups.FIXTURE_CHECKSUM), index))
+        assertThatThrownBy(() -> read(SnapshotBytes.file(file, FIXTURE_CHECKSUM), index))
                 .isInstanceOf(CorruptLogException.class)
                 .hasMessageContaining(
                         "/simulated/" + SnapshotFile.fileName(index) + " at offset " + offset + " is damaged")

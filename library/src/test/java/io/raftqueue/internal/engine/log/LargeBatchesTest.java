@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftqueue.internal.engine.consensus.Entry;
 import io.raftqueue.internal.engine.log.disk.NioDirectory;
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
+import io.raftqueue.simulation.Threads;
 import java.lang.management.BufferPoolMXBean;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
@@ -30,8 +31,7 @@ class LargeBatchesTest {
     /** Server threads are long-lived, and each may have read one small message of a large batch. */
     @Test
     void aThreadThatReadOneMessageHoldsNoMemory(@TempDir Path directory) throws Exception {
-        try (LogFixture f = LogFixture.open(NioDirectory.open(directory), OPTIONS, LogQueueModel.BODIES)) {
-            LogQueueModel model = new LogQueueModel(f.log);
+        try (LogQueueModel model = LogQueueModel.open(NioDirectory.open(directory), OPTIONS)) {
             model.send(1, 15_000, 1_000);
             model.send(2, 15_000, 1_000);
             model.send(3, 1, 2 << 20);
@@ -42,13 +42,11 @@ class LargeBatchesTest {
                 CountDownLatch read = new CountDownLatch(1);
                 long queue = 1L + i % 2;
                 long id = 1 + i * 450L;
-                Thread thread = new Thread(() -> {
-                    f.log.body(queue, id);
+                threads.add(Threads.startDaemon(() -> {
+                    model.log.body(queue, id);
                     read.countDown();
-                    ConcurrentSyncTest.awaitQuietly(end);
-                });
-                thread.start();
-                threads.add(thread);
+                    Threads.waitFor(end);
+                }));
                 read.await();
             }
             long after = directMemoryBytes();
@@ -65,8 +63,7 @@ class LargeBatchesTest {
         SlowDisk disk = new SlowDisk(new SimulatedDisk());
         int segment = 8 << 20;
         int queues = 50;
-        try (LogFixture f = LogFixture.open(disk, OPTIONS.withSegmentBytes(segment), LogQueueModel.BODIES)) {
-            LogQueueModel model = new LogQueueModel(f.log);
+        try (LogQueueModel model = LogQueueModel.open(disk, OPTIONS.withSegmentBytes(segment))) {
             int rounds = 100;
             for (int round = 0; round < rounds; round++) {
                 for (int queue = 1; queue <= queues; queue++) {
@@ -77,13 +74,13 @@ class LargeBatchesTest {
             model.take(queues + 1, rounds);
             model.snapshot();
             long before = disk.bytesRead();
-            LogFixture.reclaim(f.log, 4);
+            LogFixture.reclaim(model.log, 4);
 
             assertThat(disk.bytesRead() - before).isLessThan(10L * segment);
-            assertThat(f.log.firstIndex()).as("segments were compacted").isGreaterThan(1);
+            assertThat(model.log.firstIndex()).as("segments were compacted").isGreaterThan(1);
             for (int queue = 1; queue <= queues; queue++) {
                 for (int id = 1; id <= rounds; id++) {
-                    assertThat(f.log.body(queue, id)).isEqualTo(LogQueueModel.body(queue, id, 20));
+                    assertThat(model.log.body(queue, id)).isEqualTo(LogQueueModel.body(queue, id, 20));
                 }
             }
         }

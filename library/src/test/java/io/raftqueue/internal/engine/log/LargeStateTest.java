@@ -38,17 +38,12 @@ class LargeStateTest {
                 SnapshotStreamingTest.publish(leader.log, SnapshotStreamingTest.numbered(STATE_BYTES));
             }
             try (LogFixture leader = open(root.resolve("leader"));
-                    LogFixture follower = open(root.resolve("follower"));
-                    OutgoingSnapshot source = leader.log.openSnapshotSource(snapshot -> List.of())) {
+                    LogFixture follower = open(root.resolve("follower"))) {
                 check(leader.log, "restarted");
                 ByteBuffer whole = leader.log.readSnapshotState(EncodedState::toBuffer);
                 assertThat(whole.remaining()).isEqualTo(STATE_BYTES);
                 assertThat(whole.getInt(1 << 20)).isEqualTo(1 << 20);
-                IncomingSnapshot receiver = follower.log.receiveSnapshot();
-                while (!receiver.complete()) {
-                    receiver.write(receiver.offset(), source.read(receiver.offset(), CHUNK_BYTES));
-                }
-                receiver.install();
+                LogFixture.install(leader.log, follower.log, CHUNK_BYTES);
             }
             try (LogFixture follower = open(root.resolve("follower"));
                     OutgoingBackup source = OutgoingBackup.begin(follower.log, new BackupOrigin(1, null));
@@ -90,8 +85,7 @@ class LargeStateTest {
             SnapshotStreamingTest.publish(f.log, zeros(TransferFormat.MAX_STATE_BYTES));
             assertThatThrownBy(() -> SnapshotStreamingTest.publish(f.log, zeros(TransferFormat.MAX_STATE_BYTES + 1)))
                     .isInstanceOf(NoSpaceException.class)
-                    .hasMessageContaining("too large for its format")
-                    .hasMessageContaining("The previous snapshot remains");
+                    .hasMessageContainingAll("too large for its format", "The previous snapshot remains");
             assertThat(f.log.failure()).isNull();
             assertThat(disk.list()).noneMatch(name -> name.endsWith(".snap.tmp"));
         }

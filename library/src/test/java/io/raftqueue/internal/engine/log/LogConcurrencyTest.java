@@ -76,11 +76,10 @@ class LogConcurrencyTest {
             stopped.set(true);
             threads.shutdownNow();
         }
-        LogFixture after = LogFixture.open(NioDirectory.open(directory), options, LogQueueModel.BODIES);
-        LogQueueModel again = new LogQueueModel(after.log);
+        LogQueueModel again = LogQueueModel.open(NioDirectory.open(directory), options);
         assertThat(again.queues.get(1L)).containsExactly(head.get(), next.get());
         again.checkBodies("after a restart");
-        after.close();
+        again.close();
     }
 
     private void step(LogQueueModel model, Random random, int i) {

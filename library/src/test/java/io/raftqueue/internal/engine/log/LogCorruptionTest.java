@@ -23,6 +23,12 @@ class LogCorruptionTest {
         return names.get(random.nextInt(names.size()));
     }
 
+    static void assertCorrupt(SimulatedDisk disk, String... messageParts) {
+        assertThatThrownBy(() -> LogFixture.open(disk))
+                .isInstanceOf(CorruptLogException.class)
+                .hasMessageContainingAll(messageParts);
+    }
+
     @Test
     void flippedBitsAreNeverServed() {
         SimulatedDisk stopped = StoppedNode.withEntries(true);
@@ -138,9 +144,7 @@ class LogCorruptionTest {
         SimulatedDisk corrupted = killed.killed();
         int record = RecordFormat.HEADER_BYTES + 100;
         corrupted.flip(SegmentHeader.fileName(1), SegmentHeader.BYTES + 5 * record - 1, 1);
-        assertThatThrownBy(() -> LogFixture.open(corrupted))
-                .isInstanceOf(CorruptLogException.class)
-                .hasMessageContaining("entries up to 5 were on disk");
+        assertCorrupt(corrupted, "entries up to 5 were on disk");
     }
 
     @Test
@@ -152,18 +156,14 @@ class LogCorruptionTest {
                 .max()
                 .orElseThrow());
         byte[] bytes = corrupted.bytes(name);
-        int last = bytes.length - 1;
-        while (bytes[last] == 0) {
-            last--;
-        }
-        bytes[last] ^= 1;
+        bytes[BodyRepairTest.usedBytes(bytes) - 1] ^= 1;
         corrupted.put(name, bytes);
-        assertThatThrownBy(() -> LogFixture.open(corrupted))
-                .isInstanceOf(CorruptLogException.class)
-                .hasMessageContaining(name + " at offset ")
-                .hasMessageContaining("entry " + StoppedNode.LAST + " is broken")
-                .hasMessageContaining("entries up to " + StoppedNode.LAST + " were on disk")
-                .hasMessageContaining("an older copy would lose");
+        assertCorrupt(
+                corrupted,
+                name + " at offset ",
+                "entry " + StoppedNode.LAST + " is broken",
+                "entries up to " + StoppedNode.LAST + " were on disk",
+                "an older copy would lose");
     }
 
     @Test
@@ -217,17 +217,14 @@ class LogCorruptionTest {
             }
         }
         assertThat(LogInspector.of(crashed).verify().intact()).isFalse();
-        assertThatThrownBy(() -> LogFixture.open(crashed))
-                .isInstanceOf(CorruptLogException.class)
-                .hasMessageContaining("raft-state is damaged: it is missing, though this node is in cluster");
+        assertCorrupt(crashed, "raft-state is damaged: it is missing, though this node is in cluster");
     }
 
     /** Messages that were compacted but not yet deleted from their source must not hide the loss of others. */
     @Test
     void missingCompactedFileIsDetectedDespiteDuplicates() {
         SimulatedDisk disk = new SimulatedDisk();
-        LogFixture f = LogQueueModel.openLog(disk);
-        LogQueueModel model = new LogQueueModel(f.log);
+        LogQueueModel model = LogQueueModel.open(disk);
         for (int sends = 60; sends <= 120; sends += 60) {
             for (int i = 0; i < sends; i++) {
                 model.send(i % 10 == 0 ? 2 : 1, 1, 150);
@@ -235,12 +232,11 @@ class LogCorruptionTest {
             model.take(1, sends);
             model.snapshot();
             int reclaims = sends == 60 ? 4 : 2;
-            LogFixture.reclaim(f.log, reclaims);
+            LogFixture.reclaim(model.log, reclaims);
         }
         SimulatedDisk killed = disk.killed();
         assertThat(killed.list()).filteredOn(n -> n.startsWith("carried-")).hasSize(2);
-        LogFixture intact = LogQueueModel.openLog(killed.killed());
-        new LogQueueModel(intact.log).checkBodies("with both");
+        LogQueueModel.open(killed.killed()).checkBodies("with both");
         killed.remove(SegmentHeader.fileName(SegmentHeader.Kind.COMPACTED, 1));
         assertThatThrownBy(() -> LogQueueModel.openLog(killed))
                 .isInstanceOf(CorruptLogException.class)

@@ -66,10 +66,6 @@ final class LogFixture implements AutoCloseable {
         return new LogFixture(disk, options, bodies);
     }
 
-    static SimulatedDisk newDisk() {
-        return new SimulatedDisk();
-    }
-
     static Entry entry(long index, long term, int bytes) {
         byte[] payload = new byte[bytes];
         Arrays.fill(payload, (byte) (index * 31 + term * 7 + 1));
@@ -105,6 +101,12 @@ final class LogFixture implements AutoCloseable {
         assertThat(actual).usingElementComparator((a, b) -> same(a, b) ? 0 : 1).containsExactlyElementsOf(expected);
     }
 
+    static void assertSame(Entry actual, Entry expected, String context) {
+        assertThat(same(actual, expected))
+                .as("%s: %s is %s", context, actual, expected)
+                .isTrue();
+    }
+
     /** Sends the newest snapshot in chunks of this size. Returns whether the receiver has reported a full disk. */
     static boolean transfer(SegmentedLog from, IncomingSnapshot to, int chunkBytes) {
         boolean full = false;
@@ -118,6 +120,13 @@ final class LogFixture implements AutoCloseable {
             assertThat(source.read(to.offset(), 10)).isEmpty();
         }
         return full;
+    }
+
+    /** Returns the first bytes of the transfer of the newest snapshot, with these taken messages. */
+    static byte[] transferred(SegmentedLog log, List<MessageRange> taken, int maxBytes) {
+        try (OutgoingSnapshot source = log.openSnapshotSource(snapshot -> taken)) {
+            return source.read(0, maxBytes);
+        }
     }
 
     /** Transfers the newest snapshot, and returns the result of its installation. */
@@ -146,7 +155,7 @@ final class LogFixture implements AutoCloseable {
         }
     }
 
-    static boolean same(Entry a, Entry b) {
+    private static boolean same(Entry a, Entry b) {
         return a.index() == b.index()
                 && a.term() == b.term()
                 && a.internal() == b.internal()

@@ -1,9 +1,11 @@
 package io.raftqueue.internal.engine.log;
 
+import static io.raftqueue.internal.engine.log.ChecksumFixups.FIXTURE_CHECKSUM;
+import static io.raftqueue.internal.engine.log.FileFuzzTarget.check;
+
 import io.raftqueue.fuzz.FuzzTarget;
 import io.raftqueue.internal.engine.consensus.Entry;
 import io.raftqueue.internal.engine.log.SnapshotFile.LiveQueue;
-import io.raftqueue.internal.engine.log.disk.DiskFile;
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -50,7 +52,10 @@ public final class LogFuzzTargets {
         all.put(
                 "transfer",
                 () -> new FileFuzzTarget(
-                        List.of(transferOf(StoppedNode.withMessages()), transferWithTaken()),
+                        List.of(
+                                LogFixture.transferred(
+                                        LogQueueModel.openLog(StoppedNode.withMessages()).log, List.of(), 1 << 20),
+                                transferWithTaken()),
                         ChecksumFixups::frames,
                         LogFuzzTargets::transfer));
         return all;
@@ -70,25 +75,13 @@ public final class LogFuzzTargets {
     }
 
     private static byte[] compactedOf(SimulatedDisk disk) {
-        String name = disk.list().stream()
-                .filter(n -> n.startsWith("carried-"))
-                .findFirst()
-                .orElseThrow();
-        byte[] file = disk.bytes(name);
+        byte[] file = disk.bytes(disk.list("carried-", "").get(0));
         ChecksumFixups.compacted(file);
         return file;
     }
 
-    private static byte[] transferOf(SimulatedDisk disk) {
-        LogFixture f = LogQueueModel.openLog(disk.killed());
-        try (OutgoingSnapshot source = f.log.openSnapshotSource(snapshot -> List.of())) {
-            return source.read(0, 1 << 20);
-        }
-    }
-
     private static byte[] transferWithTaken() {
-        LogFixture f = LogQueueModel.openLog(new SimulatedDisk());
-        LogQueueModel model = new LogQueueModel(f.log);
+        LogQueueModel model = LogQueueModel.open(new SimulatedDisk());
         model.send(1, 9, 20);
         model.send(2, 3, 20);
         model.take(1, 7);
@@ -96,9 +89,7 @@ public final class LogFuzzTargets {
         model.snapshot();
         List<MessageRange> taken =
                 List.of(new MessageRange(1, 2, 2), new MessageRange(1, 6, 1), new MessageRange(2, 1, 3));
-        try (OutgoingSnapshot source = f.log.openSnapshotSource(snapshot -> taken)) {
-            return source.read(0, 1 << 20);
-        }
+        return LogFixture.transferred(model.log, taken, 1 << 20);
     }
 
     /** Returns the directory of a node with a high term and no entries. */
@@ -126,16 +117,15 @@ public final class LogFuzzTargets {
                 Entry entry = f.log.entry(i);
                 int durableLag = ByteBuffer.wrap(file).getShort(at + 2) & 0xFFFF;
                 byte[] header = new byte[RecordFormat.HEADER_BYTES];
-                RecordFormat.writeHeader(header, entry, i - durableLag, ChecksumFixups.FIXTURE_CHECKSUM);
-                FileFuzzTarget.check(
-                        Arrays.equals(header, Arrays.copyOfRange(file, at, at + header.length)), "the record's header");
+                RecordFormat.writeHeader(header, entry, i - durableLag, FIXTURE_CHECKSUM);
+                check(Arrays.equals(header, Arrays.copyOfRange(file, at, at + header.length)), "the record's header");
                 at += header.length + entry.payload().length;
             }
             f.log.append(LogFixture.entries(last + 1, last + 1, HIGH_TERM, 30));
             f.log.sync();
         }
         try (LogFixture f = LogFixture.open(disk.crash(n -> false))) {
-            FileFuzzTarget.check(f.log.lastIndex() == last + 1, "the appended entry is durable");
+            check(f.log.lastIndex() == last + 1, "the appended entry is durable");
         }
         return true;
     }
@@ -145,29 +135,22 @@ public final class LogFuzzTargets {
         disk.put("summary", file);
         Segment segment = new Segment(disk, SEGMENT, 1, 1 << 20);
         RunTable.Region runs = SegmentSummary.read(
-                disk.open("summary"),
-                0,
-                file.length,
-                segment,
-                new TermIndex(),
-                new InternalIndex(),
-                ChecksumFixups.FIXTURE_CHECKSUM);
+                disk.open("summary"), 0, file.length, segment, new TermIndex(), new InternalIndex(), FIXTURE_CHECKSUM);
         if (runs == null) {
             return false;
         }
         long point = segment.sparseIndex.floor((int) (segment.lastIndex() - segment.firstIndex()));
-        FileFuzzTarget.check((point & 0xFFFFFFFFL) < segment.capacity, "a point inside the segment");
+        check((point & 0xFFFFFFFFL) < segment.capacity, "a point inside the segment");
         RunTable table;
         try {
             table = RunTable.open(
-                    new RecordFinder(disk, ChecksumFixups.FIXTURE_CHECKSUM, new MetadataCache(0)),
+                    new RecordFinder(disk, FIXTURE_CHECKSUM, new MetadataCache(0)),
                     new FailureGate(disk.path(), false),
                     runs);
         } catch (IllegalArgumentException rejected) {
             return false; // LogComponents turns this into a CorruptLogException
         }
-        table.forEach((uid, group) ->
-                FileFuzzTarget.check(table.find(uid, group.firstId, true) != null, "a listed message is found"));
+        table.forEach((uid, group) -> check(table.find(uid, group.firstId, true) != null, "a listed message is found"));
         return true;
     }
 
@@ -176,14 +159,13 @@ public final class LogFuzzTargets {
         String name = SnapshotFile.fileName(
                 file.length < 24 ? 1 : ByteBuffer.wrap(file).getLong(16));
         disk.put(name, file);
-        SnapshotFile read = SnapshotBytes.read(disk, name, ChecksumFixups.FIXTURE_CHECKSUM);
-        FileFuzzTarget.check(
-                Arrays.equals(SnapshotBytes.file(read, ChecksumFixups.FIXTURE_CHECKSUM), file), "the snapshot's bytes");
+        SnapshotFile read = SnapshotBytes.read(disk, name, FIXTURE_CHECKSUM);
+        check(Arrays.equals(SnapshotBytes.file(read, FIXTURE_CHECKSUM), file), "the snapshot's bytes");
         try (LogFixture f = LogFixture.open(disk)) {
-            FileFuzzTarget.check(f.log.snapshotIndex() == read.snapshot().index(), "the snapshot's index");
-            FileFuzzTarget.check(f.log.lastIndex() >= f.log.snapshotIndex(), "a log that reaches the snapshot");
+            check(f.log.snapshotIndex() == read.snapshot().index(), "the snapshot's index");
+            check(f.log.lastIndex() >= f.log.snapshotIndex(), "a log that reaches the snapshot");
         } catch (CorruptLogException missingLog) {
-            FileFuzzTarget.check(missingLog.getMessage().contains("/simulated"), "the message names the path");
+            check(missingLog.getMessage().contains("/simulated"), "the message names the path");
         }
         return true;
     }
@@ -193,18 +175,18 @@ public final class LogFuzzTargets {
         disk.put(COMPACTED, file);
         FailureGate gate = new FailureGate(disk.path(), false);
         CompactedFile compacted = CompactedFile.open(
-                new RecordFinder(disk, ChecksumFixups.FIXTURE_CHECKSUM, new MetadataCache(1 << 20)),
+                new RecordFinder(disk, FIXTURE_CHECKSUM, new MetadataCache(1 << 20)),
                 gate,
                 COMPACTED,
                 1,
                 LogFixture.INCARNATION);
-        FileFuzzTarget.check(compacted.segment.messages() <= file.length, "no more messages than fit into the file");
+        check(compacted.segment.messages() <= file.length, "no more messages than fit into the file");
         compacted
                 .segment
                 .runs()
                 .forEach((uid, group) -> group.forEach(0, Long.MAX_VALUE, (firstId, count, entry, slot) -> {
                     byte[] record = compacted.read(entry, gate, disk.path());
-                    FileFuzzTarget.check(record != null, "an indexed record is readable");
+                    check(record != null, "an indexed record is readable");
                     for (int i = 0; i < count; i++) {
                         CompactedRecord.bodies(record, slot + i, 0);
                     }
@@ -221,7 +203,7 @@ public final class LogFuzzTargets {
             int from = (int) receiver.offset();
             receiver.write(from, Arrays.copyOfRange(stream, from, Math.min(stream.length, from + 1000)));
         }
-        FileFuzzTarget.check(f.log.failure() == null, "the log has not failed: " + f.log.failure());
+        check(f.log.failure() == null, "the log has not failed: " + f.log.failure());
         if (!receiver.complete()) {
             receiver.close();
             return false;
@@ -233,22 +215,19 @@ public final class LogFuzzTargets {
         int at = TransferFormat.MAGIC_BYTES + TransferFormat.FRAME_HEADER_BYTES;
         for (MessageRange taken : SnapshotBytes.fromPayload(Arrays.copyOfRange(stream, at, at + length))
                 .taken()) {
-            FileFuzzTarget.check(f.log.holds(taken), "the " + taken + " that was announced");
+            check(f.log.holds(taken), "the " + taken + " that was announced");
             for (long id = taken.firstId(); id < taken.end(); id++) {
-                FileFuzzTarget.check(f.log.body(taken.queueUid(), id) != null, "message " + id + " of " + taken);
+                check(f.log.body(taken.queueUid(), id) != null, "message " + id + " of " + taken);
             }
         }
-        List<LiveQueue> queues;
-        try (DiskFile file = disk.open(SnapshotFile.fileName(f.log.snapshotIndex()))) {
-            queues = SnapshotBytes.read(disk, file.name(), ChecksumFixups.FIXTURE_CHECKSUM)
-                    .queues();
-        }
+        String name = SnapshotFile.fileName(f.log.snapshotIndex());
+        List<LiveQueue> queues =
+                SnapshotBytes.read(disk, name, FIXTURE_CHECKSUM).queues();
         LogFixture again = LogQueueModel.openLog(disk.crash(n -> false));
         for (LogFixture node : List.of(f, again)) {
             for (LiveQueue queue : queues) {
                 for (long id = queue.head(); id < queue.next(); id++) {
-                    FileFuzzTarget.check(
-                            node.log.body(queue.uid(), id) != null, "message " + id + " of queue " + queue.uid());
+                    check(node.log.body(queue.uid(), id) != null, "message " + id + " of queue " + queue.uid());
                 }
             }
         }

@@ -18,17 +18,22 @@ import org.junit.jupiter.api.io.TempDir;
 class LogInspectorTest {
     private static SimulatedDisk stoppedNode() {
         SimulatedDisk disk = new SimulatedDisk();
-        LogFixture f = LogQueueModel.openLog(disk);
-        LogQueueModel model = new LogQueueModel(f.log);
+        LogQueueModel model = LogQueueModel.open(disk);
         for (int i = 0; i < 60; i++) {
             model.send(1 + i % 2, 2, 100);
         }
         model.take(1, 55);
         model.snapshot();
-        LogFixture.reclaim(f.log, 3);
+        LogFixture.reclaim(model.log, 3);
         model.send(2, 1, 10);
-        f.close();
+        model.close();
         return disk;
+    }
+
+    private static List<String> dump(SimulatedDisk disk) {
+        List<String> lines = new ArrayList<>();
+        LogInspector.of(disk).dump(lines::add);
+        return lines;
     }
 
     @Test
@@ -54,9 +59,7 @@ class LogInspectorTest {
         LogInspector.Report report = LogInspector.of(disk).verify();
         assertThat(report.intact()).isFalse();
         assertThat(report.lines()).last().asString().contains("DAMAGED: /simulated/" + oldest + " at offset");
-        List<String> dumped = new ArrayList<>();
-        LogInspector.of(disk).dump(dumped::add);
-        assertThat(dumped).last().asString().contains("DAMAGED: /simulated/" + oldest + " at offset");
+        assertThat(dump(disk)).last().asString().contains("DAMAGED: /simulated/" + oldest + " at offset");
     }
 
     /** Crashes the very first start at every operation. */
@@ -77,8 +80,7 @@ class LogInspectorTest {
             } else {
                 assertThat(report.lines()).last().asString().contains("is no data directory");
             }
-            List<String> lines = new ArrayList<>();
-            LogInspector.of(crashed).dump(lines::add);
+            List<String> lines = dump(crashed);
             assertThat(lines.stream().anyMatch(line -> line.startsWith("DAMAGED")))
                     .as("operation %s: %s", n, lines)
                     .isEqualTo(!report.intact());
@@ -128,8 +130,7 @@ class LogInspectorTest {
 
     @Test
     void everyRecordIsALineOfTheDump() {
-        List<String> lines = new ArrayList<>();
-        LogInspector.of(stoppedNode()).dump(lines::add);
+        List<String> lines = dump(stoppedNode());
         assertThat(lines).anyMatch(line -> line.matches("  \\d+: entry 62, term 1, time 620, 27 bytes 01[0-9a-f]*"));
         assertThat(lines).anyMatch(line -> line.startsWith("log-"));
     }

@@ -7,8 +7,8 @@ import java.util.List;
 public final class LogProofs {
     private LogProofs() {}
 
-    private static Proof defects(String method, Proof.Check check) {
-        return Proof.of("EngineDefectsTest." + method, check);
+    private static List<Proof> defects(String method, Proof.Check check) {
+        return List.of(Proof.of("EngineDefectsTest." + method, check));
     }
 
     /** Returns the tests for a row. */
@@ -16,33 +16,27 @@ public final class LogProofs {
         EngineDefectsTest t = new EngineDefectsTest();
         MessagesAndSnapshotsTest messages = new MessagesAndSnapshotsTest();
         return switch (row) {
-            case "D1" -> List.of(defects("fsyncIsOnUnlessItIsTurnedOff", t::fsyncIsOnUnlessItIsTurnedOff));
+            case "D1" -> defects("fsyncIsOnUnlessItIsTurnedOff", t::fsyncIsOnUnlessItIsTurnedOff);
             case "D2" ->
-                List.of(defects(
-                        "anErrorStopsTheLogAndAShortWriteIsContinued", t::anErrorStopsTheLogAndAShortWriteIsContinued));
+                defects("anErrorStopsTheLogAndAShortWriteIsContinued", t::anErrorStopsTheLogAndAShortWriteIsContinued);
             case "D3" ->
-                List.of(defects(
-                        "snapshotIsDurableBeforeSegmentsAreDeleted", t::snapshotIsDurableBeforeSegmentsAreDeleted));
+                defects("snapshotIsDurableBeforeSegmentsAreDeleted", t::snapshotIsDurableBeforeSegmentsAreDeleted);
             case "D4" ->
-                List.of(defects(
-                        "nothingIsAppliedTwiceAfterSnapshotAndCrash", t::nothingIsAppliedTwiceAfterSnapshotAndCrash));
-            case "D5" -> List.of(defects("aFlippedBitIsNeverServed", t::aFlippedBitIsNeverServed));
-            case "D6" -> List.of(defects("droppingThePrefixCopiesNothing", t::droppingThePrefixCopiesNothing));
+                defects("nothingIsAppliedTwiceAfterSnapshotAndCrash", t::nothingIsAppliedTwiceAfterSnapshotAndCrash);
+            case "D5" -> defects("aFlippedBitIsNeverServed", t::aFlippedBitIsNeverServed);
+            case "D6" -> defects("droppingThePrefixCopiesNothing", t::droppingThePrefixCopiesNothing);
             case "D7" ->
                 List.of(Proof.on(
                         "EngineDefectsTest.secondProcessIsRejectedImmediately", t::secondProcessIsRejectedImmediately));
             case "D8" ->
-                List.of(defects(
+                defects(
                         "theCacheIsBoundedInBytesAndNeverDisagreesWithTheLog",
-                        t::theCacheIsBoundedInBytesAndNeverDisagreesWithTheLog));
+                        t::theCacheIsBoundedInBytesAndNeverDisagreesWithTheLog);
             case "D9" ->
-                List.of(defects(
-                        "anInstalledSnapshotSurvivesTheNextRestart", t::anInstalledSnapshotSurvivesTheNextRestart));
-            case "D10" ->
-                List.of(defects("unpublishedTemporaryFilesAreIgnored", t::unpublishedTemporaryFilesAreIgnored));
-            case "D11" ->
-                List.of(defects("aCommitIndexAheadOfTheDiskDoesNoHarm", t::aCommitIndexAheadOfTheDiskDoesNoHarm));
-            case "S5" -> List.of(defects("snapshotSizeIsIndependentOfBacklog", t::snapshotSizeIsIndependentOfBacklog));
+                defects("anInstalledSnapshotSurvivesTheNextRestart", t::anInstalledSnapshotSurvivesTheNextRestart);
+            case "D10" -> defects("unpublishedTemporaryFilesAreIgnored", t::unpublishedTemporaryFilesAreIgnored);
+            case "D11" -> defects("aCommitIndexAheadOfTheDiskDoesNoHarm", t::aCommitIndexAheadOfTheDiskDoesNoHarm);
+            case "S5" -> defects("snapshotSizeIsIndependentOfBacklog", t::snapshotSizeIsIndependentOfBacklog);
             case "S11" ->
                 List.of(Proof.of(
                         "MessagesAndSnapshotsTest.afterARestartNothingBeforeTheSnapshotIsApplied",

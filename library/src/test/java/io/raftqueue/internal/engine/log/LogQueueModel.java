@@ -9,15 +9,17 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A minimal queue state machine on top of the log: entries send messages to a queue or take them from its head. Like
  * the real one it holds only counters, and the log holds the bodies.
  */
-final class LogQueueModel {
+final class LogQueueModel implements AutoCloseable {
     /** Payload: u8 operation, i64 queue, i32 count; a send then has the bodies as length and bytes. */
     static final BodyReader BODIES = LogFixture.bodiesFrom(13);
 
@@ -28,6 +30,8 @@ final class LogQueueModel {
     long third;
 
     private final ArrayDeque<SnapshotDraft> pendingDrafts = new ArrayDeque<>();
+
+    private @Nullable LogFixture owned;
 
     LogQueueModel(SegmentedLog log) {
         this(log, log.lastIndex());
@@ -55,6 +59,25 @@ final class LogQueueModel {
         return LogFixture.open(disk, LogFixture.SMALL, BODIES);
     }
 
+    static LogQueueModel open(DiskDirectory disk) {
+        return open(disk, LogFixture.SMALL);
+    }
+
+    /** Returns a model on a log of its own, which {@link #close} closes. */
+    static LogQueueModel open(DiskDirectory disk, LogOptions options) {
+        LogFixture fixture = LogFixture.open(disk, options, BODIES);
+        var model = new LogQueueModel(fixture.log);
+        model.owned = fixture;
+        return model;
+    }
+
+    @Override
+    public void close() {
+        if (owned != null) {
+            owned.close();
+        }
+    }
+
     static byte[] body(long queue, long id, int bytes) {
         byte[] body = new byte[bytes];
         byte[] text = ("q" + queue + " m" + id).getBytes(StandardCharsets.US_ASCII);
@@ -66,8 +89,7 @@ final class LogQueueModel {
     }
 
     void send(long queue, int count, int bytes) {
-        ByteBuffer b = ByteBuffer.allocate(13 + count * (4 + bytes));
-        b.put((byte) 1).putLong(queue).putInt(count);
+        ByteBuffer b = command(1, queue, count, count * (4 + bytes));
         long next = queues.containsKey(queue) ? queues.get(queue)[1] : 1;
         for (int i = 0; i < count; i++) {
             b.putInt(bytes).put(body(queue, next + i, bytes));
@@ -83,11 +105,7 @@ final class LogQueueModel {
     }
 
     void take(long queue, int count) {
-        append(ByteBuffer.allocate(13)
-                .put((byte) 2)
-                .putLong(queue)
-                .putInt(count)
-                .array());
+        append(command(2, queue, count, 0).array());
     }
 
     void dropThird() {
@@ -96,12 +114,19 @@ final class LogQueueModel {
     }
 
     void drop(long queue) {
-        append(ByteBuffer.allocate(13).put((byte) 3).putLong(queue).putInt(0).array());
+        append(command(3, queue, 0, 0).array());
+    }
+
+    private static ByteBuffer command(int operation, long queue, int count, int bodyBytes) {
+        return ByteBuffer.allocate(13 + bodyBytes)
+                .put((byte) operation)
+                .putLong(queue)
+                .putInt(count);
     }
 
     private void append(byte[] payload) {
         long index = log.lastIndex() + 1;
-        log.append(java.util.List.of(new Entry(index, Math.max(1, log.term()), false, index * 10, payload)));
+        log.append(List.of(new Entry(index, Math.max(1, log.term()), false, index * 10, payload)));
         applyTo(index);
     }
 

@@ -19,6 +19,8 @@ class MissingBodiesTest {
     private static final LogOptions UNCACHED = LogFixture.SMALL.withTailCacheBytes(0);
     private static final String SECOND = "log-000000000002.seg";
 
+    private SimulatedDisk disk = filled();
+
     static LogFixture open(SimulatedDisk disk) {
         LogFixture node = LogFixture.open(disk, UNCACHED, LogQueueModel.BODIES);
         node.log.damage().setRepairable(true);
@@ -56,7 +58,6 @@ class MissingBodiesTest {
 
     @Test
     void aReadRecordsTheDamageBeforeItFailsAndARestartRemembersIt() {
-        SimulatedDisk disk = filled();
         assertThat(flip(disk, 1, 12)).isEqualTo(SECOND);
         SegmentedLog log = open(disk).log;
         assertThatThrownBy(() -> log.body(1, 12))
@@ -78,7 +79,6 @@ class MissingBodiesTest {
 
     @Test
     void theRecordIsWrittenOnAFullDiskAndHasTheseBytes() {
-        SimulatedDisk disk = filled();
         flip(disk, 1, 12);
         try (LogFixture node = open(disk)) {
             disk.capacity(disk.used());
@@ -93,7 +93,6 @@ class MissingBodiesTest {
     @ParameterizedTest
     @ValueSource(ints = {0, 3, 20})
     void aDamagedRecordIsReplaced(int offset) {
-        SimulatedDisk disk = filled();
         flip(disk, 1, 12);
         disk.flip(DamageFile.NAME, offset, 8);
         disk.flip(DamageFile.NAME, SlotFile.SLOT_BYTES + offset, 8);
@@ -107,7 +106,6 @@ class MissingBodiesTest {
 
     @Test
     void withoutAPeerTheReadFailsTheLog() {
-        SimulatedDisk disk = filled();
         flip(disk, 1, 12);
         try (LogFixture node = open(disk)) {
             node.log.damage().setRepairable(false);
@@ -118,7 +116,6 @@ class MissingBodiesTest {
 
     @Test
     void aFollowerGetsNoEntriesOfADamagedSegmentAndRaftItselfFails() {
-        SimulatedDisk disk = filled();
         flip(disk, 1, 12);
         try (LogFixture node = open(disk)) {
             assertThat(node.log.entriesIfIntact(12, 12, 1)).isEmpty();
@@ -130,7 +127,7 @@ class MissingBodiesTest {
 
     @Test
     void damageInEntriesThatAreNotAppliedFailsTheLog() {
-        var disk = new SimulatedDisk();
+        disk = new SimulatedDisk();
         try (LogFixture node = open(disk)) {
             node.log.append(LogFixture.entries(1, 40, 1, 400));
             node.log.sync();
@@ -143,7 +140,6 @@ class MissingBodiesTest {
 
     @Test
     void discardedBodiesAreMissingUntilASnapshotIsInstalled() {
-        SimulatedDisk disk = filled();
         try (LogFixture node = open(disk)) {
             node.log.discardBodies();
             assertThat(disk.list()).doesNotContain(SECOND);

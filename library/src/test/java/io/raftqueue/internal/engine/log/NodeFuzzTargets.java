@@ -1,11 +1,14 @@
 package io.raftqueue.internal.engine.log;
 
+import static io.raftqueue.internal.engine.log.ChecksumFixups.FIXTURE_CHECKSUM;
+import static io.raftqueue.internal.engine.log.ChecksumFixups.slots;
+
 import io.raftqueue.fuzz.FuzzTarget;
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
 import java.io.IOException;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /** Fuzzes a node's small metadata files: identity, term and vote, watermarks, clock and format. */
@@ -15,92 +18,72 @@ public final class NodeFuzzTargets {
     private NodeFuzzTargets() {}
 
     public static Map<String, Supplier<FuzzTarget>> all() {
-        Map<String, Supplier<FuzzTarget>> all = new TreeMap<>();
-        all.put(
+        Consumer<byte[]> voteFixer = file -> slots(file, TermAndVote.MAGIC, FIXTURE_CHECKSUM);
+        Consumer<byte[]> identityFixer = file -> slots(file, IdentityFile.MAGIC, Checksum.UNSALTED);
+        return Map.of(
                 "vote",
-                () -> new FileFuzzTarget(
-                        FileFuzzTarget.files(StoppedNode.withMessages(), TermAndVote.NAME),
-                        file -> ChecksumFixups.slots(file, TermAndVote.MAGIC, ChecksumFixups.FIXTURE_CHECKSUM),
-                        NodeFuzzTargets::vote));
-        all.put(
+                () -> target(TermAndVote.NAME, voteFixer, NodeFuzzTargets::vote),
                 "identity",
-                () -> new FileFuzzTarget(
-                        FileFuzzTarget.files(StoppedNode.withMessages(), IdentityFile.NAME),
-                        file -> ChecksumFixups.slots(file, IdentityFile.MAGIC, Checksum.UNSALTED),
-                        NodeFuzzTargets::identity));
-        all.put(
+                () -> target(IdentityFile.NAME, identityFixer, NodeFuzzTargets::identity),
                 "mark",
-                () -> new FileFuzzTarget(
-                        FileFuzzTarget.files(StoppedNode.withMessages(), DurableWatermark.NAME),
-                        file -> {},
-                        NodeFuzzTargets::watermark));
-        all.put(
+                () -> target(DurableWatermark.NAME, file -> {}, NodeFuzzTargets::watermark),
                 "clock",
-                () -> new FileFuzzTarget(
-                        FileFuzzTarget.files(StoppedNode.withMessages(), ClockFile.NAME),
-                        file -> {},
-                        NodeFuzzTargets::clock));
-        all.put(
+                () -> target(ClockFile.NAME, file -> {}, NodeFuzzTargets::clock),
                 "format",
-                () -> new FileFuzzTarget(
-                        FileFuzzTarget.files(StoppedNode.withMessages(), DataDirectory.FORMAT_FILE),
-                        file -> {},
-                        NodeFuzzTargets::format));
-        return all;
+                () -> target(DataDirectory.FORMAT_FILE, file -> {}, NodeFuzzTargets::format));
     }
 
-    private static boolean vote(byte[] file) throws IOException {
-        SimulatedDisk disk = new SimulatedDisk();
-        disk.put(TermAndVote.NAME, file);
+    /** Reads the only file of a directory, and throws if it rejects that. */
+    private interface Reader {
+        void read(SimulatedDisk disk) throws IOException;
+    }
+
+    private static FuzzTarget target(String name, Consumer<byte[]> fixer, Reader reader) {
+        return new FileFuzzTarget(FileFuzzTarget.files(StoppedNode.withMessages(), name), fixer, file -> {
+            var disk = new SimulatedDisk();
+            disk.put(name, file);
+            reader.read(disk);
+            return true;
+        });
+    }
+
+    private static void vote(SimulatedDisk disk) throws IOException {
         long term;
-        try (TermAndVote found = TermAndVote.open(disk, ChecksumFixups.FIXTURE_CHECKSUM)) {
+        try (TermAndVote found = TermAndVote.open(disk, FIXTURE_CHECKSUM)) {
             term = found.term();
             if (term < HIGH_TERM) {
                 found.save(HIGH_TERM, LogFixture.INCARNATION);
             }
         }
-        try (TermAndVote again = TermAndVote.open(disk.crash(n -> false), ChecksumFixups.FIXTURE_CHECKSUM)) {
+        try (TermAndVote again = TermAndVote.open(disk.crash(n -> false), FIXTURE_CHECKSUM)) {
             FileFuzzTarget.check(again.term() == Math.max(term, HIGH_TERM), "the last saved term");
         }
-        return true;
     }
 
-    private static boolean identity(byte[] file) throws IOException {
-        SimulatedDisk disk = new SimulatedDisk();
-        disk.put(IdentityFile.NAME, file);
+    private static void identity(SimulatedDisk disk) throws IOException {
         try (IdentityFile found = IdentityFile.openNextEpoch(disk, "", new UUID(0, 0))) {
             FileFuzzTarget.check(IdentityFile.read(disk.crash(n -> false)).equals(found.identity()), "the new epoch");
         }
-        return true;
     }
 
-    private static boolean watermark(byte[] file) throws IOException {
-        SimulatedDisk disk = new SimulatedDisk();
-        disk.put(DurableWatermark.NAME, file);
-        try (DurableWatermark found = DurableWatermark.open(disk, ChecksumFixups.FIXTURE_CHECKSUM)) {
+    private static void watermark(SimulatedDisk disk) throws IOException {
+        try (DurableWatermark found = DurableWatermark.open(disk, FIXTURE_CHECKSUM)) {
             found.read(0);
             found.write(7, 9);
             FileFuzzTarget.check(found.read(7) == 9, "the watermark that was written");
         }
-        return true;
     }
 
-    private static boolean clock(byte[] file) throws IOException {
-        SimulatedDisk disk = new SimulatedDisk();
-        disk.put(ClockFile.NAME, file);
-        try (ClockFile found = ClockFile.open(disk, ChecksumFixups.FIXTURE_CHECKSUM)) {
+    private static void clock(SimulatedDisk disk) throws IOException {
+        try (ClockFile found = ClockFile.open(disk, FIXTURE_CHECKSUM)) {
             found.read();
             ClockCheckpoint checkpoint = new ClockCheckpoint(7, 9, -1, true);
             found.write(checkpoint);
             FileFuzzTarget.check(checkpoint.equals(found.read()), "the time that was written");
         }
-        return true;
     }
 
-    private static boolean format(byte[] file) throws IOException {
-        SimulatedDisk disk = new SimulatedDisk();
-        disk.put(DataDirectory.FORMAT_FILE, file);
+    private static void format(SimulatedDisk disk) throws IOException {
         DataDirectory.checkFormat(disk, disk.list());
-        return true;
     }
 }

@@ -30,8 +30,7 @@ class OlderDirectoryTest {
     void olderDirectoryOpensAndServesMessages() throws IOException {
         SimulatedDisk disk = written();
         assertThat(disk.list()).anyMatch(name -> name.startsWith("carried-")).anyMatch(name -> name.endsWith(".idx"));
-        LogFixture f = LogQueueModel.openLog(disk);
-        LogQueueModel model = new LogQueueModel(f.log);
+        LogQueueModel model = LogQueueModel.open(disk);
         assertThat(model.queues.get(1L)).containsExactly(92, 123);
         assertThat(model.queues.get(2L)).containsExactly(2, 6);
         assertThat(model.queues.get(3L)).containsExactly(1, 4);
@@ -40,11 +39,11 @@ class OlderDirectoryTest {
             model.send(1, 2, 150);
             model.take(1, 3);
             model.snapshot();
-            f.log.reclaim();
+            model.log.reclaim();
         }
         model.checkBodies("after more traffic");
-        f.log.sync();
-        f.close();
+        model.log.sync();
+        model.close();
         try (LogFixture again = LogQueueModel.openLog(disk.killed())) {
             new LogQueueModel(again.log).checkBodies("after a restart");
         }

@@ -7,7 +7,6 @@ import io.raftqueue.simulation.ChildJvm;
 import io.raftqueue.simulation.Prerequisites;
 import io.raftqueue.simulation.SmallDisk;
 import java.io.BufferedReader;
-import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
@@ -25,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("strict")
 class PowerCutTest {
     private static final int CUTS = Integer.getInteger("powercuts", 10);
+    private static final LogOptions OPTIONS = LogFixture.SMALL.withSegmentBytes(1 << 20);
 
     @Test
     void durableEntriesSurviveEveryPowerCut(@TempDir Path directory) throws Exception {
@@ -36,16 +36,13 @@ class PowerCutTest {
                 acked = writeUntilCut(disk, cut, 1000 + random.nextInt(2000));
                 disk.unmount();
                 disk.mount();
-                try (LogFixture f = LogFixture.open(
-                        NioDirectory.open(disk.mountPoint().resolve("data")),
-                        LogFixture.SMALL.withSegmentBytes(1 << 20),
-                        LogQueueModel.BODIES)) {
-                    assertThat(f.log.lastIndex()).as("cut %s", cut).isGreaterThanOrEqualTo(acked);
-                    LogQueueModel model = new LogQueueModel(f.log);
+                try (LogQueueModel model =
+                        LogQueueModel.open(NioDirectory.open(disk.mountPoint().resolve("data")), OPTIONS)) {
+                    assertThat(model.log.lastIndex()).as("cut %s", cut).isGreaterThanOrEqualTo(acked);
                     model.checkBodies("cut " + cut);
                     System.out.printf(
                             "cut %d: acked %d, found %d, snapshot %d, %d waiting%n",
-                            cut, acked, f.log.lastIndex(), f.log.snapshotIndex(), model.waiting());
+                            cut, acked, model.log.lastIndex(), model.log.snapshotIndex(), model.waiting());
                 }
             }
         }
@@ -58,8 +55,7 @@ class PowerCutTest {
                 .redirectError(ProcessBuilder.Redirect.DISCARD)
                 .start();
         long acked = 0;
-        try (BufferedReader out =
-                new BufferedReader(new InputStreamReader(writer.getInputStream(), StandardCharsets.US_ASCII))) {
+        try (BufferedReader out = writer.inputReader(StandardCharsets.US_ASCII)) {
             long start = 0;
             boolean shut = false;
             for (String line = out.readLine(); line != null; line = out.readLine()) {
@@ -81,16 +77,12 @@ class PowerCutTest {
         private Writer() {}
 
         public static void main(String[] args) throws Exception {
-            LogFixture f = LogFixture.open(
-                    NioDirectory.open(Path.of(args[0])),
-                    LogFixture.SMALL.withSegmentBytes(1 << 20),
-                    LogQueueModel.BODIES);
-            LogQueueModel model = new LogQueueModel(f.log);
+            LogQueueModel model = LogQueueModel.open(NioDirectory.open(Path.of(args[0])), OPTIONS);
             Random random = new Random(Integer.parseInt(args[1]));
             while (true) {
                 model.step(random);
-                f.log.sync();
-                System.out.println(f.log.durableIndex());
+                model.log.sync();
+                System.out.println(model.log.durableIndex());
             }
         }
     }

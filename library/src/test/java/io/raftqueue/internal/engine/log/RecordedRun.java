@@ -39,6 +39,13 @@ final class RecordedRun {
         run(LogFixture.open(disk));
     }
 
+    /** Returns the number of file operations in a run without faults. */
+    static long operations(long seed, int steps) {
+        var disk = new SimulatedDisk();
+        new RecordedRun(seed, steps).run(disk);
+        return disk.operations();
+    }
+
     /** Recovers the directory of an interrupted run, verifies it, and continues the workload. */
     void resume(SimulatedDisk crashed, String context) {
         LogFixture f = LogFixture.open(crashed);
@@ -123,10 +130,7 @@ final class RecordedRun {
                 written.size());
         assertThat(f.log.durableIndex()).as(context).isEqualTo(last);
         for (Entry entry : f.all()) {
-            Entry expected = written.get((int) entry.index() - 1);
-            assertThat(LogFixture.same(entry, expected))
-                    .as("%s: entry %s is %s, was %s", context, entry.index(), entry, expected)
-                    .isTrue();
+            LogFixture.assertSame(entry, written.get((int) entry.index() - 1), context);
         }
         boolean kept = f.log.term() == savedTerm && Objects.equals(f.log.votedFor(), savedVote);
         boolean newer = saving && f.log.term() == pendingTerm && Objects.equals(f.log.votedFor(), pendingVote);

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.log;
 
+import static io.raftqueue.internal.engine.log.ChecksumFixups.FIXTURE_CHECKSUM;
 import static io.raftqueue.internal.engine.log.LogFixture.runUntilPowerCut;
 import static io.raftqueue.internal.engine.log.LogQueueModel.openLog;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -33,7 +34,7 @@ class RecoveryDurabilityTest {
     }
 
     private static void traffic(SimulatedDisk disk, long seed) {
-        LogQueueModel scenario = new LogQueueModel(openLog(disk).log);
+        LogQueueModel scenario = LogQueueModel.open(disk);
         Random random = new Random(seed);
         for (int step = 0; step < 60; step++) {
             if (step % 10 == 9) {
@@ -63,7 +64,7 @@ class RecoveryDurabilityTest {
             String scenario = "seed " + seed + " killed at " + n + ", cut " + m + " later, pattern " + pattern;
             SimulatedDisk crashed = disk.crash(
                     i -> kept == 0 ? false : kept == 1 ? i > 0 : kept == 2 ? i > 1 : random.nextInt(6) < kept);
-            LogQueueModel found = new LogQueueModel(openLog(crashed).log);
+            LogQueueModel found = LogQueueModel.open(crashed);
             assertThat(found.log.lastIndex()).as(scenario).isGreaterThanOrEqualTo(recoveredIndex);
             found.checkBodies(scenario);
         }
@@ -122,17 +123,11 @@ class RecoveryDurabilityTest {
     void theNewestSnapshotIsTheOneOfTheHighestIndex() throws Exception {
         SimulatedDisk disk = new SimulatedDisk();
         for (long index : new long[] {999_999_999_999L, 1_000_000_000_000L}) {
-            SnapshotFile file = new SnapshotFile(
-                    new StoredSnapshot(index, 1, 1, EncodedState.of(new byte[0]), new byte[0]),
-                    index,
-                    0,
-                    index + 1,
-                    java.util.List.of(),
-                    SnapshotFile.NO_RUNS);
-            disk.put(SnapshotFile.fileName(index), SnapshotBytes.file(file, ChecksumFixups.FIXTURE_CHECKSUM));
+            SnapshotFile file = SnapshotBytes.installed(index);
+            disk.put(SnapshotFile.fileName(index), SnapshotBytes.file(file, FIXTURE_CHECKSUM));
         }
         disk.put("snapshot-by-hand.snap", new byte[] {1});
-        assertThat(SnapshotStore.find(disk, ChecksumFixups.FIXTURE_CHECKSUM, new FailureGate(disk.path(), false))
+        assertThat(SnapshotStore.find(disk, FIXTURE_CHECKSUM, new FailureGate(disk.path(), false))
                         .snapshot()
                         .index())
                 .isEqualTo(1_000_000_000_000L);

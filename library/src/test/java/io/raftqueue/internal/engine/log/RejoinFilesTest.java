@@ -1,6 +1,6 @@
 package io.raftqueue.internal.engine.log;
 
-import static java.nio.charset.StandardCharsets.US_ASCII;
+import static io.raftqueue.internal.engine.log.MissingBodiesTest.format;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -51,10 +51,6 @@ class RejoinFilesTest {
         try (DataDirectory directory = open(disk)) {
             directory.beginRejoin("a:1", "b:2");
         }
-    }
-
-    private static String format(SimulatedDisk disk) {
-        return new String(disk.bytes("FORMAT"), US_ASCII).strip();
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.log;
 
+import static io.raftqueue.internal.engine.queue.TestCommands.several;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.base.text.HeaderFilter;
@@ -11,6 +12,7 @@ import io.raftqueue.internal.engine.queue.Changes;
 import io.raftqueue.internal.engine.queue.DeadLetterMoves;
 import io.raftqueue.internal.engine.queue.QueueState;
 import io.raftqueue.internal.engine.queue.RedrivePage;
+import io.raftqueue.internal.engine.queue.TestCommands;
 import io.raftqueue.internal.model.command.AckWithResults;
 import io.raftqueue.internal.model.command.CancelMessage;
 import io.raftqueue.internal.model.command.CancelRedrive;
@@ -18,8 +20,11 @@ import io.raftqueue.internal.model.command.ClientCommand;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.CommandBatch;
 import io.raftqueue.internal.model.command.CommandCodec;
-import io.raftqueue.internal.model.command.ConfigureOptions;
 import io.raftqueue.internal.model.command.DeliveryCommand;
+import io.raftqueue.internal.model.command.DeliveryCommand.Delivery;
+import io.raftqueue.internal.model.command.DeliveryCommand.Lease;
+import io.raftqueue.internal.model.command.DeliveryCommand.Nack;
+import io.raftqueue.internal.model.command.DeliveryCommand.NackType;
 import io.raftqueue.internal.model.command.EncodedBatches;
 import io.raftqueue.internal.model.command.ExtendExpiry;
 import io.raftqueue.internal.model.command.ForgetRecords;
@@ -35,6 +40,10 @@ import io.raftqueue.internal.model.command.Rewrite;
 import io.raftqueue.internal.model.command.Rewritten;
 import io.raftqueue.internal.model.command.Scheduling;
 import io.raftqueue.internal.model.command.SendingCommand;
+import io.raftqueue.internal.model.command.SendingCommand.AckAndSend;
+import io.raftqueue.internal.model.command.SendingCommand.OutgoingMessage;
+import io.raftqueue.internal.model.command.SendingCommand.SendEach;
+import io.raftqueue.internal.model.command.SendingCommand.TargetedSend;
 import io.raftqueue.internal.model.command.Setting;
 import io.raftqueue.internal.model.command.ShortenDelays;
 import io.raftqueue.internal.model.command.StartRedrive;
@@ -91,9 +100,9 @@ class RestartAfterEveryCommandTest {
     /** One run of a node that is killed repeatedly. */
     private final class Run implements Changes {
         private final Random random;
-        private final Map<Long, List<DeliveryCommand.Delivery>> deliveries = new HashMap<>();
+        private final Map<Long, List<Delivery>> deliveries = new HashMap<>();
         private final Map<List<Long>, byte[]> bodies = new HashMap<>();
-        private SimulatedDisk disk = LogFixture.newDisk();
+        private SimulatedDisk disk = new SimulatedDisk();
         private SegmentedLog log = open();
         private QueueState state = new QueueState(4);
         private int messageCounter;
@@ -108,8 +117,7 @@ class RestartAfterEveryCommandTest {
         }
 
         void step() {
-            List<Command> commands =
-                    Stream.generate(this::command).limit(1 + random.nextInt(3)).toList();
+            List<Command> commands = several(1 + random.nextInt(3), this::command);
             CommandBatch batch = new CommandBatch(NODE, 1, state.lastSerial(NODE, 1) + 1, commands);
             long index = log.lastIndex() + 1;
             log.append(List.of(new Entry(index, 1, false, index * 100, CommandCodec.encode(batch))));
@@ -178,12 +186,10 @@ class RestartAfterEveryCommandTest {
             if (!(result instanceof Result.Refused)) {
                 applied.add(command.getClass());
             }
-            if (result instanceof Result.Leased leased) {
-                for (int i = 0; i < leased.count(); i++) {
-                    deliveries
-                            .computeIfAbsent(leased.queueUid(), uid -> new ArrayList<>())
-                            .add(new DeliveryCommand.Delivery(leased.firstId() + i, leased.entry()));
-                }
+            if (result instanceof Result.Leased leased && leased.count() > 0) {
+                deliveries
+                        .computeIfAbsent(leased.queueUid(), uid -> new ArrayList<>())
+                        .addAll(TestCommands.deliveries(leased));
             }
         }
 
@@ -202,7 +208,7 @@ class RestartAfterEveryCommandTest {
         /** Returns a command for tenants, outcomes, or the topic t, whose subscribers are s0 and s1. */
         private Command sharingCommand() {
             String subscriber = "s" + random.nextInt(2);
-            String queue = random.nextBoolean() ? subscriber : "q" + random.nextInt(3);
+            String queue = random.nextBoolean() ? subscriber : anyQueue();
             ReplicatedQueueStats stats = state.stats(queue);
             long uid = stats == null ? 1 : stats.uid();
             return switch (random.nextInt(16)) {
@@ -210,9 +216,9 @@ class RestartAfterEveryCommandTest {
                 case 2 -> new Unsubscribe("t", subscriber);
                 case 3, 4, 5 -> new Command.SendAll("t", List.of(message(), message()));
                 case 6, 7 ->
-                    new SendingCommand.SendEach(
+                    new SendEach(
                             random.nextBoolean() ? "t" : queue,
-                            List.of(new SendingCommand.OutgoingMessage(
+                            List.of(new OutgoingMessage(
                                     message().withHeaders(Map.of(ReservedHeaders.TENANT, "a")),
                                     -1,
                                     -1,
@@ -221,7 +227,7 @@ class RestartAfterEveryCommandTest {
                 case 9 -> new Command.Configure(queue, Map.of(Setting.KEEP_OUTCOMES, 5_000L));
                 case 10 -> new LimitOutcomes(queue, random.nextBoolean() ? 200 : 1 << 20);
                 case 11 -> rewrite(queue, uid);
-                case 12, 13 -> new DeliveryCommand.Lease(queue, 3, 0, 2_000, 7, null, true, 0);
+                case 12, 13 -> new Lease(queue, 3, 0, 2_000, 7, null, true, 0);
                 default ->
                     new AckWithResults(
                             new DeliveryCommand.Ack(queue, uid, recentDeliveries(uid)), List.of(0), List.of(message()));
@@ -244,14 +250,9 @@ class RestartAfterEveryCommandTest {
 
         private Command redrive(String queue, long uid) {
             boolean dead = random.nextInt(3) == 0;
-            String target = "q" + random.nextInt(3);
-            List<Rewritten> messages = state
-                    .messages(
-                            queue,
-                            dead ? StoredState.DEAD : Set.of(StoredState.READY, StoredState.DELAYED),
-                            anyId(queue) / 2,
-                            3)
-                    .stream()
+            String target = anyQueue();
+            Set<StoredState> states = dead ? StoredState.DEAD : Set.of(StoredState.READY, StoredState.DELAYED);
+            List<Rewritten> messages = state.messages(queue, states, anyId(queue) / 2, 3).stream()
                     .map(found -> new Rewritten(found.id(), found.bodyQueue(), found.body(), message()))
                     .toList();
             return messages.isEmpty() || target.equals(queue)
@@ -260,20 +261,18 @@ class RestartAfterEveryCommandTest {
         }
 
         private Command plainCommand() {
-            String queue = "q" + random.nextInt(3);
+            String queue = anyQueue();
             ReplicatedQueueStats stats = state.stats(queue);
             long uid = stats == null ? 1 : stats.uid();
             return switch (random.nextInt(55)) {
                 case 0 -> random.nextInt(3) == 0 ? new Command.DeleteQueue(queue) : new Command.Purge(queue);
                 case 1 -> new DeliveryCommand.PurgeDead(queue);
-                case 2 ->
-                    new Command.Configure(
-                            queue,
-                            Map.of(
-                                    Setting.MAX_DELIVERIES,
-                                    (long) random.nextInt(4),
-                                    Setting.TIME_TO_LIVE,
-                                    random.nextInt(2) * 2_000L));
+                case 2 -> {
+                    long maxDeliveries = random.nextInt(4);
+                    long ttl = random.nextInt(2) * 2_000L;
+                    yield new Command.Configure(
+                            queue, Map.of(Setting.MAX_DELIVERIES, maxDeliveries, Setting.TIME_TO_LIVE, ttl));
+                }
                 case 3 ->
                     random.nextBoolean()
                             ? new DeliveryCommand.PassTime(queue)
@@ -288,7 +287,7 @@ class RestartAfterEveryCommandTest {
                 case 8, 9, 10 -> new Command.Take(queue, 1 + random.nextInt(4), 0, random.nextBoolean());
                 case 11, 12, 13 -> putBack(queue, uid, stats == null ? 2 : stats.nextId());
                 case 14, 15, 16, 17, 18, 19 ->
-                    new DeliveryCommand.Lease(
+                    new Lease(
                             queue,
                             1 + random.nextInt(6),
                             0,
@@ -299,39 +298,34 @@ class RestartAfterEveryCommandTest {
                             0);
                 case 20, 21, 22 -> new DeliveryCommand.Ack(queue, uid, recentDeliveries(uid));
                 case 23, 24, 25, 26, 27 ->
-                    new DeliveryCommand.Nack(
+                    new Nack(
                             queue,
                             uid,
                             recentDeliveries(uid),
-                            DeliveryCommand.NackType.values()[random.nextInt(3)],
+                            NackType.values()[random.nextInt(3)],
                             random.nextInt(3) * 200L,
                             random.nextInt(4) == 0 ? null : message());
                 case 28, 29 ->
-                    new SendingCommand.AckAndSend(
+                    new AckAndSend(
                             queue,
                             uid,
                             recentDeliveries(uid).get(0),
-                            Stream.generate(() -> new SendingCommand.TargetedSend("q" + random.nextInt(3), message()))
-                                    .limit(1 + random.nextInt(4))
-                                    .toList());
+                            several(1 + random.nextInt(4), () -> new TargetedSend(anyQueue(), message())));
                 case 30, 31, 32 -> rewrite(queue, uid);
                 case 33, 34, 35 ->
-                    new SendingCommand.SendEach(
+                    new SendEach(
                             queue,
-                            Stream.generate(() -> new SendingCommand.OutgoingMessage(
-                                            keyed(random.nextInt(12)), random.nextInt(3) * 300L, -1))
-                                    .limit(1 + random.nextInt(4))
-                                    .toList());
+                            several(
+                                    1 + random.nextInt(4),
+                                    () -> new OutgoingMessage(
+                                            keyed(random.nextInt(12)), random.nextInt(3) * 300L, -1)));
                 case 36, 37 -> new Command.SendAll(queue, List.of(message(), message(), message()));
                 case 38, 39 -> new DeliveryCommand.RequeueEdited(queue, anyId(queue), message());
                 case 40 -> new DeliveryCommand.MakeReady(queue, anyId(queue));
-                case 43, 44, 45 -> new SendingCommand.SendEach(queue, List.of(job(), job(), job()));
+                case 43, 44, 45 -> new SendEach(queue, List.of(job(), job(), job()));
                 case 46, 47 ->
                     new SendingCommand.SendMany(
-                            queue,
-                            List.of(
-                                    new SendingCommand.TargetedSend(queue, job()),
-                                    new SendingCommand.TargetedSend("q" + random.nextInt(3), job())));
+                            queue, List.of(new TargetedSend(queue, job()), new TargetedSend(anyQueue(), job())));
                 case 48 ->
                     random.nextBoolean()
                             ? new SendingCommand.Cancel(queue, "n" + random.nextInt(2))
@@ -340,27 +334,18 @@ class RestartAfterEveryCommandTest {
                                     : random.nextBoolean()
                                             ? new ForgetRecords(queue, 2, 1)
                                             : new MergeBuckets(queue, 4);
-                case 49, 50 ->
-                    new Command.Configure(
-                            queue,
-                            Map.of(),
-                            new ConfigureOptions(
-                                    ConfigureOptions.Precondition.NONE,
-                                    "q" + random.nextInt(3),
-                                    Map.of(),
-                                    Set.of(),
-                                    0));
+                case 49, 50 -> TestCommands.deadLetterQueue(queue, anyQueue());
                 case 51, 52, 53 -> move(queue);
                 case 54 -> new DeliveryCommand.Extend(queue, uid, recentDeliveries(uid), 0, true);
                 default -> new Command.Send(queue, message());
             };
         }
 
-        private SendingCommand.OutgoingMessage job() {
+        private OutgoingMessage job() {
             var scheduling = new Scheduling(random.nextInt(3), Scheduling.OnName.values()[random.nextInt(3)], false);
             Map<String, String> headers =
                     scheduling.isNamed() ? Map.of(ReservedHeaders.NAME, "n" + random.nextInt(2)) : Map.of();
-            return new SendingCommand.OutgoingMessage(message().withHeaders(headers), -1, -1, scheduling);
+            return new OutgoingMessage(message().withHeaders(headers), -1, -1, scheduling);
         }
 
         private Command move(String after) {
@@ -386,15 +371,18 @@ class RestartAfterEveryCommandTest {
                     : new MessageBody(new byte[key], "text/plain", Map.of(), ++messageCounter, "k" + key);
         }
 
+        private String anyQueue() {
+            return "q" + random.nextInt(3);
+        }
+
         private long anyId(String queue) {
             List<StoredMessage> all = messages(queue);
             return all.isEmpty() ? 1 : all.get(random.nextInt(all.size())).id();
         }
 
         /** Returns some of the newest deliveries, often several of one lease. */
-        private List<DeliveryCommand.Delivery> recentDeliveries(long uid) {
-            List<DeliveryCommand.Delivery> all =
-                    deliveries.getOrDefault(uid, List.of(new DeliveryCommand.Delivery(1, 1)));
+        private List<Delivery> recentDeliveries(long uid) {
+            List<Delivery> all = deliveries.getOrDefault(uid, List.of(new Delivery(1, 1)));
             int to = Math.max(1, all.size() - random.nextInt(4));
             return List.copyOf(all.subList(Math.max(0, to - 1 - random.nextInt(6)), to));
         }
@@ -404,12 +392,7 @@ class RestartAfterEveryCommandTest {
             for (int i = random.nextInt(4); i > 0; i--) {
                 returned.put(Math.max(1, nextId - 1 - random.nextInt(12)), message());
             }
-            return new Command.PutBack(
-                    queue,
-                    uid,
-                    returned.entrySet().stream()
-                            .map(entry -> new Command.Returned(entry.getKey(), entry.getValue()))
-                            .toList());
+            return TestCommands.putBack(queue, uid, returned);
         }
 
         private Command rewrite(String queue, long uid) {

@@ -31,13 +31,17 @@ class RunListTest {
             int n = shape == 2 ? 1 + random.nextInt(300) : shape == 4 ? 1 : count;
             id += shape == 3 && random.nextInt(10) == 0 ? random.nextInt(1000) : 0;
             list.add(id, n, entry, slot);
-            for (int k = 0; k < n; k++) {
-                model.put(id + k, new RunList.Location(entry, slot + k));
-            }
+            put(model, id, n, entry, slot);
             id += n;
             if (shape != 4 || random.nextInt(4) == 0) { // otherwise the next run shares this slot and entry
                 entry += random.nextInt(5) == 0 ? random.nextInt(200) + 1 : 1;
             }
+        }
+    }
+
+    private static void put(Map<Long, RunList.Location> model, long firstId, long count, long entry, int slot) {
+        for (int k = 0; k < count; k++) {
+            model.put(firstId + k, new RunList.Location(entry, slot + k));
         }
     }
 
@@ -77,11 +81,7 @@ class RunListTest {
             long from = random.nextLong(model.lastKey() + 5);
             long to = from + random.nextLong(500);
             TreeMap<Long, RunList.Location> seen = new TreeMap<>();
-            list.forEach(from, to, (first, count, entry, slot) -> {
-                for (int k = 0; k < count; k++) {
-                    seen.put(first + k, new RunList.Location(entry, slot + k));
-                }
-            });
+            list.forEach(from, to, (first, count, entry, slot) -> put(seen, first, count, entry, slot));
             assertThat(seen).isEqualTo(new TreeMap<>(model.subMap(from, to)));
             long entry = random.nextLong(model.lastEntry().getValue().entry() + 5);
             long expected = firstIdByEntry.ceilingEntry(entry).getValue();
@@ -118,11 +118,7 @@ class RunListTest {
                 RunGroup group = table.find(uid, from, true);
                 assertThat(group == null ? null : group.locate(from)).isEqualTo(model.get(from));
                 TreeMap<Long, RunList.Location> seen = new TreeMap<>();
-                table.forEach(uid, from, to, (first, count, entry, slot) -> {
-                    for (int k = 0; k < count; k++) {
-                        seen.put(first + k, new RunList.Location(entry, slot + k));
-                    }
-                });
+                table.forEach(uid, from, to, (first, count, entry, slot) -> put(seen, first, count, entry, slot));
                 assertThat(seen).isEqualTo(model.subMap(from, to));
             }
         });

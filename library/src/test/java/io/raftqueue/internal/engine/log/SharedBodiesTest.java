@@ -3,7 +3,6 @@ package io.raftqueue.internal.engine.log;
 import static io.raftqueue.internal.model.command.Subscriptions.subscriber;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftqueue.internal.base.wire.WireReader;
 import io.raftqueue.internal.engine.consensus.Entry;
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk.Fault;
@@ -57,9 +56,7 @@ class SharedBodiesTest {
             this.disk = disk;
             log = LogFixture.open(disk, options, CommandCodec::locate).log;
             StoredSnapshot snapshot = log.snapshot();
-            state = snapshot == null
-                    ? new QueueState()
-                    : QueueState.restore(snapshot.state().decode(WireReader::getRest));
+            state = snapshot == null ? new QueueState() : snapshot.state().decode(QueueState::restore);
             replay = new LogReplay(log, state);
             while (state.appliedIndex() < log.lastIndex()) {
                 replay.apply(log.entry(state.appliedIndex() + 1));
@@ -125,7 +122,7 @@ class SharedBodiesTest {
         }
 
         boolean hasCompacted() {
-            return disk.list().stream().anyMatch(name -> name.startsWith("carried-"));
+            return !disk.list("carried-", "").isEmpty();
         }
 
         void checkBodies(String context) {

@@ -2,10 +2,13 @@ package io.raftqueue.internal.engine.log;
 
 import io.raftqueue.internal.engine.log.disk.DiskDirectory;
 import io.raftqueue.internal.engine.log.disk.DiskFile;
+import io.raftqueue.simulation.Threads;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
@@ -32,6 +35,16 @@ final class SlowDisk implements DiskDirectory {
     /** Runs the task before the next operation of this kind, once. */
     void before(Predicate<String> operation, Runnable task) {
         next.set(new Delay(operation, task));
+    }
+
+    /** Blocks the next operation of this kind until the latch opens. The result completes once it is blocked. */
+    CompletableFuture<Void> stallBefore(Predicate<String> operation, CountDownLatch resume) {
+        var stalled = new CompletableFuture<Void>();
+        before(operation, () -> {
+            stalled.complete(null);
+            Threads.waitFor(resume);
+        });
+        return stalled;
     }
 
     long bytesRead() {

@@ -1,14 +1,22 @@
 package io.raftqueue.internal.engine.log;
 
+import io.raftqueue.internal.engine.log.SnapshotFile.LiveQueue;
 import io.raftqueue.internal.engine.log.disk.DiskDirectory;
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.List;
 
 /** Converts small snapshots to and from arrays, through the streaming writers and readers. */
 final class SnapshotBytes {
     private SnapshotBytes() {}
+
+    /** Returns a snapshot without a state, as a member installs it. */
+    static SnapshotFile installed(long index, LiveQueue... queues) {
+        var snapshot = new StoredSnapshot(index, 1, 1, EncodedState.of(new byte[0]), new byte[0]);
+        return new SnapshotFile(snapshot, index, 0, index + 1, List.of(queues), SnapshotFile.NO_RUNS);
+    }
 
     static SnapshotFile read(DiskDirectory disk, String name, Checksum checksum) throws IOException {
         return SnapshotFile.read(disk, name, checksum, new FailureGate(disk.path(), false));

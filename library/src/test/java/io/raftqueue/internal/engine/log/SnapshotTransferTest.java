@@ -14,38 +14,49 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.UUID;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A lagging member receives the newest snapshot with all bodies in chunks, and installs it atomically. */
 @Tag("gate")
 class SnapshotTransferTest {
+    private LogQueueModel leader = leader();
+    private SimulatedDisk disk;
+    private LogFixture f;
+
+    @BeforeEach
+    void useNewFollower() {
+        disk = new SimulatedDisk();
+        f = openLog(disk);
+    }
     /** Returns a node with a snapshot and a partly compacted backlog in three queues. */
     private static LogQueueModel leader() {
-        LogFixture f = openLog(new SimulatedDisk());
-        f.log.saveTermAndVote(4, null);
-        LogQueueModel scenario = new LogQueueModel(f.log);
+        LogQueueModel scenario = LogQueueModel.open(new SimulatedDisk());
+        scenario.log.saveTermAndVote(4, null);
         for (int i = 0; i < 120; i++) {
             scenario.send(1 + i % 3, 1 + i % 4, 20 + i);
         }
         scenario.take(1, 90);
         scenario.send(2, 1, 100_000);
         scenario.snapshot();
-        LogFixture.reclaim(f.log, 4);
+        LogFixture.reclaim(scenario.log, 4);
         return scenario;
     }
 
-    private static void assertSameState(LogQueueModel follower, LogQueueModel leader, String scenario) {
-        assertThat(LogQueueModel.encode(follower.queues)).as(scenario).isEqualTo(LogQueueModel.encode(leader.queues));
+    private OutgoingSnapshot source() {
+        return leader.log.openSnapshotSource(snapshot -> List.of());
+    }
+
+    private static void assertSameState(LogQueueModel follower, LogQueueModel expected, String scenario) {
+        assertThat(LogQueueModel.encode(follower.queues)).as(scenario).isEqualTo(LogQueueModel.encode(expected.queues));
         follower.checkBodies(scenario);
     }
 
     @Test
     void emptyNodeInstallsSnapshotDurably() {
-        LogQueueModel leader = leader();
         for (int chunkBytes : new int[] {1, 7, 1000, 1 << 20}) {
-            SimulatedDisk disk = new SimulatedDisk();
-            LogFixture f = openLog(disk);
+            useNewFollower();
             StoredSnapshot snapshot = install(leader.log, f.log, chunkBytes);
             assertThat(snapshot.index()).isEqualTo(leader.applied);
             assertThat(snapshot.configuration()).containsExactly(9);
@@ -71,10 +82,8 @@ class SnapshotTransferTest {
 
     @Test
     void chunkThatBeginsBeforeTheExpectedOffsetIsUsedFromThere() {
-        LogQueueModel leader = leader();
-        LogFixture f = openLog(new SimulatedDisk());
         IncomingSnapshot receiver = f.log.receiveSnapshot();
-        try (OutgoingSnapshot source = leader.log.openSnapshotSource(snapshot -> List.of())) {
+        try (OutgoingSnapshot source = source()) {
             for (long at = 0; !receiver.complete(); at += 700) {
                 byte[] chunk = source.read(at, 1000);
                 assertThat(receiver.write(at, chunk)).isEqualTo(at + chunk.length);
@@ -89,9 +98,8 @@ class SnapshotTransferTest {
     void bodiesTheReceiverHasAreSkipped() {
         for (int bodyBytes :
                 new int[] {500, 501}) { // the second size simulates a diverged history, which must not be reused
-            LogQueueModel leader = new LogQueueModel(openLog(new SimulatedDisk()).log);
-            LogFixture f = openLog(new SimulatedDisk());
-            LogQueueModel follower = new LogQueueModel(f.log);
+            leader = LogQueueModel.open(new SimulatedDisk());
+            LogQueueModel follower = LogQueueModel.open(new SimulatedDisk());
             for (int i = 0; i < 400; i++) {
                 leader.send(1 + i % 2, 2, 500);
                 follower.send(1 + i % 2, 2, bodyBytes);
@@ -102,9 +110,9 @@ class SnapshotTransferTest {
                 leader.take(1, 3);
             }
             leader.snapshot();
-            IncomingSnapshot receiver = f.log.receiveSnapshot();
+            IncomingSnapshot receiver = follower.log.receiveSnapshot();
             long sent = 0;
-            try (OutgoingSnapshot source = leader.log.openSnapshotSource(snapshot -> List.of())) {
+            try (OutgoingSnapshot source = source()) {
                 while (!receiver.complete()) {
                     byte[] chunk = source.read(receiver.offset(), 10_000);
                     assertThat(chunk).isNotEmpty();
@@ -113,7 +121,7 @@ class SnapshotTransferTest {
                 }
             }
             receiver.install();
-            assertSameState(new LogQueueModel(f.log), leader, "bodies of " + bodyBytes);
+            assertSameState(new LogQueueModel(follower.log), leader, "bodies of " + bodyBytes);
             if (bodyBytes == 500) {
                 assertThat(sent).as("of some 360,000 bytes").isLessThan(80_000);
             }
@@ -123,9 +131,6 @@ class SnapshotTransferTest {
     /** Space is available again and the snapshot replaced the buffered entries, so they must not be written. */
     @Test
     void memberWithFullDiskResumesAfterSnapshot() {
-        LogQueueModel leader = leader();
-        SimulatedDisk disk = new SimulatedDisk();
-        LogFixture f = openLog(disk);
         f.log.append(LogFixture.entries(1, 3, 1, 100));
         disk.faultIn(1, SimulatedDisk.Fault.NO_SPACE);
         assertThatThrownBy(f.log::sync).isInstanceOf(NoSpaceException.class);
@@ -139,21 +144,16 @@ class SnapshotTransferTest {
 
     @Test
     void messageSpanningManyChunksArrives() {
-        LogQueueModel leader = new LogQueueModel(openLog(new SimulatedDisk()).log);
+        leader = LogQueueModel.open(new SimulatedDisk());
         leader.send(1, 2, 6_000_000);
         leader.snapshot();
-        LogFixture f = openLog(new SimulatedDisk());
         install(leader.log, f.log, 512 << 10);
         assertSameState(new LogQueueModel(f.log), leader, "large");
     }
 
     @Test
     void hostileOrBrokenStreamsNeitherInstallNorHangNorThrow() {
-        LogQueueModel leader = leader();
-        byte[] stream;
-        try (OutgoingSnapshot source = leader.log.openSnapshotSource(snapshot -> List.of())) {
-            stream = source.read(0, 10 << 20);
-        }
+        byte[] stream = LogFixture.transferred(leader.log, List.of(), 10 << 20);
         Random random = new Random(6);
         int installable = 0;
         for (int i = 0; i < 400; i++) {
@@ -164,7 +164,7 @@ class SnapshotTransferTest {
             if (i % 2 == 0) {
                 ChecksumFixups.frames(broken);
             }
-            LogFixture f = openLog(new SimulatedDisk());
+            useNewFollower();
             IncomingSnapshot receiver = f.log.receiveSnapshot();
             for (int chunk = 0; chunk < 40 && !receiver.complete() && receiver.offset() < broken.length; chunk++) {
                 int from = (int) receiver.offset();
@@ -182,15 +182,8 @@ class SnapshotTransferTest {
     /** Frames with valid checksums but invalid content must neither throw nor be installed. */
     @Test
     void invalidFramesRestartTheTransfer() {
-        byte[] none = SnapshotBytes.firstFrame(new TransferredSnapshot(
-                new SnapshotFile(
-                        new StoredSnapshot(9, 1, 1, EncodedState.of(new byte[0]), new byte[0]),
-                        9,
-                        0,
-                        10,
-                        List.of(new LiveQueue(4, 10, 13)),
-                        SnapshotFile.NO_RUNS),
-                List.of()));
+        SnapshotFile file = SnapshotBytes.installed(9, new LiveQueue(4, 10, 13));
+        byte[] none = SnapshotBytes.firstFrame(new TransferredSnapshot(file, List.of()));
         byte[] three = CompactedFileWriter.payload(4, 10, List.of(new byte[2], new byte[2], new byte[2]));
         byte[] shortened = Arrays.copyOf(three, three.length - 1);
         byte[] ofAnother = CompactedFileWriter.payload(5, 10, List.of(new byte[2], new byte[2], new byte[2]));
@@ -208,11 +201,9 @@ class SnapshotTransferTest {
 
     @Test
     void chunksMayBeDuplicatedReorderedOrRequestedAgain() {
-        LogQueueModel leader = leader();
         Random random = new Random(5);
-        LogFixture f = openLog(new SimulatedDisk());
         IncomingSnapshot receiver = f.log.receiveSnapshot();
-        try (OutgoingSnapshot source = leader.log.openSnapshotSource(snapshot -> List.of())) {
+        try (OutgoingSnapshot source = source()) {
             while (!receiver.complete()) {
                 long wrong = random.nextLong(receiver.offset() + 5000);
                 receiver.write(wrong, source.read(wrong, 1 + random.nextInt(3000)));
@@ -225,11 +216,9 @@ class SnapshotTransferTest {
 
     @Test
     void leaderDoesNotReclaimMessagesInTransfer() {
-        LogQueueModel leader = leader();
         byte[] state = LogQueueModel.encode(leader.queues);
-        LogFixture f = openLog(new SimulatedDisk());
         IncomingSnapshot receiver = f.log.receiveSnapshot();
-        try (OutgoingSnapshot source = leader.log.openSnapshotSource(snapshot -> List.of())) {
+        try (OutgoingSnapshot source = source()) {
             for (int i = 0; !receiver.complete(); i++) {
                 receiver.write(receiver.offset(), source.read(receiver.offset(), 500));
                 leader.take(1 + i % 3, 50);
@@ -246,15 +235,10 @@ class SnapshotTransferTest {
 
     @Test
     void aLaggingNodeLosesItsOldLogAndNothingElse() {
-        LogQueueModel leader = leader();
-        SimulatedDisk disk = new SimulatedDisk();
-        LogFixture f = openLog(disk);
         UUID candidate = new UUID(3, 3);
         f.log.saveTermAndVote(9, candidate);
         LogQueueModel old = new LogQueueModel(f.log);
-        for (int i = 0; i < 40; i++) {
-            old.send(1, 2, 100);
-        }
+        old.sendEntries(40, 1, 2, 100);
         old.snapshot();
         old.send(7, 1, 10);
         install(leader.log, f.log, 4096);
@@ -267,18 +251,14 @@ class SnapshotTransferTest {
 
     @Test
     void snapshotAlreadyInLogIsNotInstalled() {
-        LogQueueModel leader = leader();
         assertThat(install(leader.log, leader.log, 4096)).isNull();
         leader.checkBodies("untouched");
     }
 
     @Test
     void unfinishedOrCorruptTransferChangesNothing() {
-        LogQueueModel leader = leader();
-        SimulatedDisk disk = new SimulatedDisk();
-        LogFixture f = openLog(disk);
         IncomingSnapshot unfinished = f.log.receiveSnapshot();
-        try (OutgoingSnapshot source = leader.log.openSnapshotSource(snapshot -> List.of())) {
+        try (OutgoingSnapshot source = source()) {
             unfinished.write(0, source.read(0, 3000));
             assertThatThrownBy(unfinished::install).hasMessageContaining("not arrived completely");
             IncomingSnapshot second = f.log.receiveSnapshot();
@@ -293,24 +273,22 @@ class SnapshotTransferTest {
 
     @Test
     void aPowerCutAtAnyOperationLeavesTheOldStateOrTheNew() {
-        LogQueueModel leader = leader();
         int oldStates = 0;
         int newStates = 0;
         for (long n = 1; ; n++) {
-            SimulatedDisk disk = new SimulatedDisk();
-            LogFixture f = openLog(disk);
-            LogQueueModel old = new LogQueueModel(f.log);
+            disk = new SimulatedDisk();
+            LogQueueModel old = LogQueueModel.open(disk);
             for (int i = 0; i < 30; i++) {
                 old.send(1 + i % 2, 2, 90);
             }
             old.take(1, 3);
             old.snapshot();
             old.take(2, 5);
-            f.log.sync();
+            old.log.sync();
             disk.faultIn(n, Fault.POWER_CUT);
             boolean finished = false;
             try {
-                install(leader.log, f.log, 4096);
+                install(leader.log, old.log, 4096);
                 finished = true;
             } catch (SimulatedDisk.PowerCut stopped) {
                 assertThat(stopped).hasMessageContaining("operation");
@@ -319,7 +297,7 @@ class SnapshotTransferTest {
                 Random random = new Random(n);
                 int kept = pattern;
                 SimulatedDisk after = disk.crash(i -> kept == 0 ? false : kept == 1 || random.nextInt(4) < kept);
-                LogQueueModel found = new LogQueueModel(openLog(after).log);
+                LogQueueModel found = LogQueueModel.open(after);
                 boolean isNew = found.log.snapshotIndex() == leader.applied;
                 assertThat(isNew || !finished).as("operation %s", n).isTrue();
                 assertSameState(found, isNew ? leader : old, "operation " + n + " pattern " + pattern);
@@ -327,7 +305,7 @@ class SnapshotTransferTest {
                 newStates += isNew ? 1 : 0;
                 found.send(1, 1, 5);
                 found.log.sync();
-                new LogQueueModel(openLog(after.crash(i -> false)).log).checkBodies("after it, operation " + n);
+                LogQueueModel.open(after.crash(i -> false)).checkBodies("after it, operation " + n);
             }
             if (finished) {
                 break;
@@ -339,12 +317,9 @@ class SnapshotTransferTest {
 
     @Test
     void aFullDeviceDelaysTheTransferOnly() {
-        LogQueueModel leader = leader();
-        SimulatedDisk disk = new SimulatedDisk();
-        LogFixture f = openLog(disk);
         disk.capacity(disk.totalBytes() - disk.usableBytes() + 70_000);
         IncomingSnapshot receiver = f.log.receiveSnapshot();
-        try (OutgoingSnapshot source = leader.log.openSnapshotSource(snapshot -> List.of())) {
+        try (OutgoingSnapshot source = source()) {
             for (int i = 0; i < 200 && !receiver.complete(); i++) {
                 receiver.write(receiver.offset(), source.read(receiver.offset(), 4096));
             }
@@ -362,10 +337,8 @@ class SnapshotTransferTest {
     /** An fsync that failed on a full disk has lost the written data, and a retry would falsely succeed. */
     @Test
     void aDeviceThatIsFullBetweenTwoFilesDelaysTheTransferOnly() {
-        LogQueueModel leader = new LogQueueModel(openLog(new SimulatedDisk()).log);
-        for (int i = 0; i < 70; i++) {
-            leader.send(1, 1, 1 << 20);
-        }
+        leader = LogQueueModel.open(new SimulatedDisk());
+        leader.sendEntries(70, 1, 1, 1 << 20);
         leader.snapshot();
         SimulatedDisk traced = new SimulatedDisk(true);
         LogFixture first = openLog(traced);
@@ -375,21 +348,19 @@ class SnapshotTransferTest {
         for (String operation : List.of("force carried-000000000001.seg.tmp", "create carried-000000000002.seg.tmp")) {
             int failingOperation = traced.trace().indexOf(operation);
             assertThat(failingOperation).isGreaterThanOrEqualTo((int) opened);
-            SimulatedDisk disk = new SimulatedDisk();
-            LogFixture f = openLog(disk);
+            useNewFollower();
             IncomingSnapshot receiver = f.log.receiveSnapshot();
             disk.faultIn(failingOperation + 1 - opened, SimulatedDisk.Fault.NO_SPACE);
             assertThat(transfer(leader.log, receiver, 1 << 20))
                     .as("reports no space to %s", operation)
                     .isTrue();
             receiver.install();
-            assertSameState(new LogQueueModel(openLog(disk.crash(n -> false)).log), leader, "no space to " + operation);
+            assertSameState(LogQueueModel.open(disk.crash(n -> false)), leader, "no space to " + operation);
         }
     }
 
     @Test
     void aDeviceThatIsFullAtAnFsyncOfTheStateIsReported() {
-        LogQueueModel leader = leader();
         leader.send(1, 1, 10);
         leader.log.publish(leader.log.draftSnapshot(
                 new StoredSnapshot(leader.applied, 4, 0, EncodedState.of(new byte[9 << 20]), new byte[] {9})));
@@ -399,7 +370,7 @@ class SnapshotTransferTest {
 
         int fsync = traced.trace().indexOf("force snapshot-000000000000.snap.tmp");
         assertThat(fsync).isPositive();
-        SimulatedDisk disk = new SimulatedDisk().faultIn(fsync + 1L, Fault.NO_SPACE);
+        disk = new SimulatedDisk().faultIn(fsync + 1L, Fault.NO_SPACE);
         assertThat(transfer(leader.log, openLog(disk).log.receiveSnapshot(), 1 << 20))
                 .isTrue();
     }

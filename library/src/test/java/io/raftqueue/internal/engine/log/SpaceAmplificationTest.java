@@ -22,12 +22,17 @@ class SpaceAmplificationTest {
     private static final int SEGMENT = 64 << 10;
     private static final LogOptions OPTIONS = LogFixture.SMALL.withSegmentBytes(SEGMENT);
 
-    private static LogQueueModel open(SimulatedDisk disk, LogOptions options) {
-        return new LogQueueModel(LogFixture.open(disk, options, LogQueueModel.BODIES).log);
+    private LogQueueModel model = LogQueueModel.open(new SimulatedDisk(), OPTIONS);
+
+    /** Continues on an empty disk. Its capacity and its watermark are in segments. */
+    private void useDisk(long capacity, long watermark, double fraction) {
+        LogOptions options =
+                LogOptions.defaults().withSegmentBytes(SEGMENT).withWatermark(watermark * SEGMENT, fraction);
+        model = LogQueueModel.open(new SimulatedDisk().capacity(capacity * SEGMENT), options);
     }
 
     /** Runs the reclamation that a node runs every three seconds. */
-    private static void reclaim(LogQueueModel model, int times) {
+    private void reclaim(int times) {
         for (int i = 0; i < times; i++) {
             if (model.log.snapshotWouldFreeSpace()) {
                 model.snapshot();
@@ -36,7 +41,7 @@ class SpaceAmplificationTest {
         }
     }
 
-    private static void sendAndTake(LogQueueModel model, int documents) {
+    private void sendAndTake(int documents) {
         for (int i = 0; i < documents; i++) {
             model.send(1, 1, 4 << 10);
             model.take(1, 1);
@@ -47,9 +52,7 @@ class SpaceAmplificationTest {
     @ParameterizedTest
     @CsvSource({"320, 16, 0.05, 200, 10", "20, 2, 0.5, 50, 7"})
     void anEmptyQueueDoesNotFillTheDisk(long capacity, long watermark, double fraction, int rounds, int batches) {
-        SimulatedDisk disk = new SimulatedDisk().capacity(capacity * SEGMENT);
-        LogQueueModel model = open(
-                disk, LogOptions.defaults().withSegmentBytes(SEGMENT).withWatermark(watermark * SEGMENT, fraction));
+        useDisk(capacity, watermark, fraction);
 
         for (int i = 0; i < rounds; i++) {
             for (int batch = 0; batch < batches; batch++) {
@@ -66,14 +69,12 @@ class SpaceAmplificationTest {
 
     @Test
     void messagesBeingReadAreRetainedWhenSpaceIsLow() {
-        SimulatedDisk disk = new SimulatedDisk().capacity(30 * SEGMENT);
-        LogQueueModel model =
-                open(disk, LogOptions.defaults().withSegmentBytes(SEGMENT).withWatermark(2 * SEGMENT, 0.5));
+        useDisk(30, 2, 0.5);
         model.send(1, 3, 20 << 10);
         model.take(1, 3);
         Set<MessageRange> unread = new HashSet<>(Set.of(new MessageRange(1, 2, 1)));
         for (int i = 0; i < 20; i++) {
-            sendAndTake(model, 20);
+            sendAndTake(20);
             model.snapshot();
             model.log.reclaim(unread);
             assertThat(model.log.body(1, 2)).isEqualTo(LogQueueModel.body(1, 2, 20 << 10));
@@ -87,36 +88,34 @@ class SpaceAmplificationTest {
 
     @Test
     void logIsRetainedForLaggingMember() {
-        LogQueueModel model = open(new SimulatedDisk(), OPTIONS.withRetainedBytes(40 * SEGMENT));
-        sendAndTake(model, 100);
+        model = LogQueueModel.open(new SimulatedDisk(), OPTIONS.withRetainedBytes(40 * SEGMENT));
+        sendAndTake(100);
         long lastHeld = model.log.lastIndex();
         model.log.retainFrom(lastHeld + 1);
-        sendAndTake(model, 400);
+        sendAndTake(400);
         model.snapshot();
-        reclaim(model, 5);
+        reclaim(5);
         assertThat(model.log.firstIndex()).isBetween(2L, lastHeld + 1);
 
-        sendAndTake(model, 1_000);
+        sendAndTake(1_000);
         model.snapshot();
-        reclaim(model, 5);
+        reclaim(5);
         assertThat(model.log.firstIndex())
                 .as("the member was down for too long")
                 .isGreaterThan(lastHeld + 1);
         assertThat(model.log.sizeInBytes()).isBetween(35L * SEGMENT, 45L * SEGMENT);
 
         model.log.retainFrom(model.log.lastIndex() + 1);
-        reclaim(model, 5);
+        reclaim(5);
         assertThat(model.log.sizeInBytes()).as("the member has caught up").isLessThan(5 * SEGMENT);
     }
 
     @Test
     void retentionForLaggingMemberDoesNotFillTheDisk() {
-        SimulatedDisk disk = new SimulatedDisk().capacity(100 * SEGMENT);
-        LogQueueModel model =
-                open(disk, LogOptions.defaults().withSegmentBytes(SEGMENT).withWatermark(10 * SEGMENT, 0.5));
+        useDisk(100, 10, 0.5);
         model.log.retainFrom(1);
         for (int i = 0; i < 100; i++) {
-            sendAndTake(model, 50);
+            sendAndTake(50);
             model.snapshot();
             model.log.reclaim();
             assertThat(model.log.disk().belowWatermark()).isFalse();
@@ -125,19 +124,18 @@ class SpaceAmplificationTest {
 
         model.sendEntries(40, 2, 1, 40 << 10);
         model.snapshot();
-        reclaim(model, 5);
+        reclaim(5);
         assertThat(model.log.disk().belowWatermark()).isFalse();
     }
 
     /** Each document is taken immediately, while a small message about it stays queued. */
     @Test
     void smallMessagesDoNotPinLargeNeighbors() {
-        LogQueueModel model = open(new SimulatedDisk(), OPTIONS);
         for (int i = 0; i < 2_000; i++) {
-            sendAndTake(model, 1);
+            sendAndTake(1);
             model.send(2, 1, 20);
         }
-        reclaim(model, 50);
+        reclaim(50);
         assertThat(model.waiting()).isEqualTo(2_000);
         assertThat(model.log.sizeInBytes()).isLessThan(5 * SEGMENT);
         model.checkBodies("compacted");
@@ -146,7 +144,6 @@ class SpaceAmplificationTest {
     /** A long backlog is drained one by one, while an occasional message goes to a queue without consumers. */
     @Test
     void messageDoesNotPinSurroundingTakes() {
-        LogQueueModel model = open(new SimulatedDisk(), OPTIONS);
         model.send(1, 50_000, 1);
         for (int i = 0; i < 50_000; i++) {
             if (i % 20 == 0) {
@@ -154,7 +151,7 @@ class SpaceAmplificationTest {
             }
             model.take(1, 1);
         }
-        reclaim(model, 100);
+        reclaim(100);
         assertThat(model.waiting()).isEqualTo(2_500);
         assertThat(model.log.sizeInBytes()).isLessThan(8 * SEGMENT);
     }
@@ -163,18 +160,17 @@ class SpaceAmplificationTest {
     @Test
     void compactedFileCountStaysBounded() {
         SimulatedDisk disk = new SimulatedDisk();
-        LogFixture f = LogQueueModel.openLog(disk);
-        LogQueueModel model = new LogQueueModel(f.log);
+        model = LogQueueModel.open(disk);
         for (int i = 0; i < 1_000; i++) {
             model.send(2, 1, 20);
             model.sendEntries(10, 1, 1, 400);
             model.take(1, 10);
             model.snapshot();
-            f.log.reclaim();
+            model.log.reclaim();
         }
         assertThat(disk.list()).filteredOn(name -> name.startsWith("carried-")).hasSizeLessThan(20);
         model.checkBodies("joined");
-        f.close();
+        model.close();
         try (LogFixture after = LogQueueModel.openLog(disk.killed())) {
             new LogQueueModel(after.log).checkBodies("merged, after a restart");
         }
@@ -183,9 +179,8 @@ class SpaceAmplificationTest {
     /** One send and one take every three seconds. */
     @Test
     void anIdleNodeWritesNoSnapshotsThatFreeNothing() {
-        LogQueueModel model = open(new SimulatedDisk(), OPTIONS);
-        sendAndTake(model, 200);
-        reclaim(model, 5);
+        sendAndTake(200);
+        reclaim(5);
         int snapshots = 0;
         for (int i = 0; i < 400; i++) {
             model.send(1, 1, 100);
@@ -203,13 +198,12 @@ class SpaceAmplificationTest {
     /** A thousand queues, 10 GB in real sizes; nothing is taken. */
     @Test
     void reclaimIsCheapWhenNothingCanBeFreed() {
-        LogQueueModel model = open(new SimulatedDisk(), OPTIONS);
         Random random = new Random(1);
         while (model.log.sizeInBytes() < 300L * SEGMENT) {
             model.send(1 + random.nextInt(1_000), 1, 200);
         }
         model.snapshot();
-        reclaim(model, 100);
+        reclaim(100);
         long best = Long.MAX_VALUE;
         for (int i = 0; i < 10; i++) {
             long start = System.nanoTime();
@@ -222,39 +216,36 @@ class SpaceAmplificationTest {
     /** The transfer takes hours, and all messages sent meanwhile are taken. */
     @Test
     void slowTransferPinsOnlyItsOwnMessages() {
-        LogQueueModel model = open(new SimulatedDisk(), OPTIONS);
         model.sendEntries(100, 1, 1, 4 << 10);
         model.snapshot();
         try (OutgoingSnapshot source = model.log.openSnapshotSource(snapshot -> List.of())) {
             byte[] before = source.read(0, Integer.MAX_VALUE);
             for (int i = 0; i < 50; i++) {
-                sendAndTake(model, 50);
-                reclaim(model, 1);
+                sendAndTake(50);
+                reclaim(1);
             }
-            reclaim(model, 5);
+            reclaim(5);
             assertThat(model.log.sizeInBytes())
                     .as("100 documents that wait, and 100 that are read")
                     .isLessThan(17 * SEGMENT);
             assertThat(source.read(0, Integer.MAX_VALUE)).isEqualTo(before);
         }
         model.take(1, 100);
-        reclaim(model, 5);
+        reclaim(5);
         assertThat(model.log.sizeInBytes()).isLessThan(3 * SEGMENT);
     }
 
     @Test
     void transferIsAbortedWhenItsMessagesFillTheDisk() {
-        SimulatedDisk disk = new SimulatedDisk().capacity(40 * SEGMENT);
-        LogQueueModel model =
-                open(disk, LogOptions.defaults().withSegmentBytes(SEGMENT).withWatermark(10 * SEGMENT, 0.5));
+        useDisk(40, 10, 0.5);
         model.sendEntries(400, 1, 1, 4 << 10);
         model.snapshot();
         try (OutgoingSnapshot source = model.log.openSnapshotSource(snapshot -> List.of())) {
             assertThat(source.read(0, 1 << 10)).hasSize(1 << 10);
             model.take(1, 400);
             for (int i = 0; i < 10; i++) {
-                sendAndTake(model, 20);
-                reclaim(model, 1);
+                sendAndTake(20);
+                reclaim(1);
             }
             assertThat(model.log.disk().belowWatermark()).isFalse();
             assertThat(source.read(1 << 10, 1 << 10)).isEmpty();

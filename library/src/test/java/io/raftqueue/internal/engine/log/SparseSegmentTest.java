@@ -21,6 +21,8 @@ class SparseSegmentTest {
     /** Enough large fsyncs to make the load heavy and to use up the zero-filled segments. */
     private static final int WARM_UP = 20;
 
+    private SimulatedDisk disk = new SimulatedDisk(true);
+
     private static void append(LogFixture fixture, int entries, int bytes) {
         for (int i = 0; i < entries; i++) {
             fixture.log.append(List.of(LogFixture.entry(fixture.log.lastIndex() + 1, 1, bytes)));
@@ -28,14 +30,14 @@ class SparseSegmentTest {
         }
     }
 
-    private static LogFixture underHeavyLoad(SimulatedDisk disk) {
+    private LogFixture underHeavyLoad() {
         LogFixture fixture = LogFixture.open(disk, OPTIONS);
         fixture.log.saveTermAndVote(1, null);
         append(fixture, WARM_UP, LARGE);
         return fixture;
     }
 
-    private static long segmentBytesWritten(SimulatedDisk disk, Runnable action) {
+    private long segmentBytesWritten(Runnable action) {
         disk.trace().clear();
         action.run();
         return disk.trace().stream()
@@ -44,7 +46,7 @@ class SparseSegmentTest {
                 .sum();
     }
 
-    private static List<String> lastWrite(SimulatedDisk disk, LogFixture fixture, int bytes) {
+    private List<String> lastWrite(LogFixture fixture, int bytes) {
         disk.trace().clear();
         append(fixture, 1, bytes);
         String prefix = "write " + (RecordFormat.HEADER_BYTES + bytes) + " ";
@@ -57,31 +59,26 @@ class SparseSegmentTest {
 
     @Test
     void largeEntriesAreWrittenOnce() {
-        var disk = new SimulatedDisk(true);
-        try (LogFixture fixture = underHeavyLoad(disk)) {
-            assertThat(segmentBytesWritten(disk, () -> append(fixture, 20, LARGE)))
-                    .isLessThan(21L * LARGE);
+        try (LogFixture fixture = underHeavyLoad()) {
+            assertThat(segmentBytesWritten(() -> append(fixture, 20, LARGE))).isLessThan(21L * LARGE);
         }
     }
 
     @Test
     void nearlyFullDiskKeepsReservingSpace() {
-        var disk = new SimulatedDisk(true).capacity(30L * SEGMENT);
-        try (LogFixture fixture = underHeavyLoad(disk)) {
-            assertThat(segmentBytesWritten(disk, () -> append(fixture, 10, LARGE)))
-                    .isGreaterThan(20L * LARGE);
+        disk.capacity(30L * SEGMENT);
+        try (LogFixture fixture = underHeavyLoad()) {
+            assertThat(segmentBytesWritten(() -> append(fixture, 10, LARGE))).isGreaterThan(20L * LARGE);
         }
     }
 
     @Test
     void smallEntriesSoonMoveToAZeroFilledSegment() {
-        var disk = new SimulatedDisk(true);
-        try (LogFixture fixture = underHeavyLoad(disk)) {
-            String sparse = lastWrite(disk, fixture, SMALL).get(5);
+        try (LogFixture fixture = underHeavyLoad()) {
+            String sparse = lastWrite(fixture, SMALL).get(5);
 
-            assertThat(segmentBytesWritten(disk, () -> append(fixture, 100, SMALL)))
-                    .isBetween(2L * SEGMENT, 3L * SEGMENT);
-            assertThat(lastWrite(disk, fixture, SMALL).get(5)).isGreaterThan(sparse);
+            assertThat(segmentBytesWritten(() -> append(fixture, 100, SMALL))).isBetween(2L * SEGMENT, 3L * SEGMENT);
+            assertThat(lastWrite(fixture, SMALL).get(5)).isGreaterThan(sparse);
         }
         try (LogFixture reopened = LogFixture.open(disk, OPTIONS)) {
             assertThat(reopened.all()).hasSize(WARM_UP + 102);
@@ -95,8 +92,8 @@ class SparseSegmentTest {
         var random = new Random(1);
         boolean finished = false;
         for (int operation = 1; !finished; operation++) {
-            var disk = new SimulatedDisk(true);
-            LogFixture fixture = underHeavyLoad(disk);
+            disk = new SimulatedDisk(true);
+            LogFixture fixture = underHeavyLoad();
             disk.faultIn(operation, SimulatedDisk.Fault.POWER_CUT);
             try {
                 append(fixture, 2, LARGE);
@@ -111,8 +108,7 @@ class SparseSegmentTest {
                 assertThat(recovered.log.lastIndex()).as("cut at %d", operation).isGreaterThanOrEqualTo(durable);
                 for (long index = WARM_UP; index <= recovered.log.lastIndex(); index++) {
                     Entry expected = LogFixture.entry(index, 1, index <= WARM_UP + 2 ? LARGE : SMALL);
-                    assertThat(LogFixture.same(recovered.log.entry(index), expected))
-                            .isTrue();
+                    LogFixture.assertSame(recovered.log.entry(index), expected, "cut at " + operation);
                 }
             }
         }
@@ -120,9 +116,8 @@ class SparseSegmentTest {
 
     @Test
     void corruptionIsNotMistakenForATornWrite() {
-        var disk = new SimulatedDisk(true);
-        try (LogFixture fixture = underHeavyLoad(disk)) {
-            List<String> write = lastWrite(disk, fixture, LARGE);
+        try (LogFixture fixture = underHeavyLoad()) {
+            List<String> write = lastWrite(fixture, LARGE);
             disk.flip(write.get(5), Integer.parseInt(write.get(3)) + LARGE / 2, 1);
         }
         assertThatThrownBy(() -> LogFixture.open(disk, OPTIONS)).isInstanceOf(CorruptLogException.class);

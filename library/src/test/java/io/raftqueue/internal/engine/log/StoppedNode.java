@@ -35,19 +35,14 @@ final class StoppedNode {
             List<Entry> all = f.all();
             assertThat(all).as(scenario).hasSize((int) LAST);
             for (Entry entry : all) {
-                assertThat(LogFixture.same(entry, LogFixture.entry(entry.index(), 3, 150)))
-                        .as(scenario)
-                        .isTrue();
+                LogFixture.assertSame(entry, LogFixture.entry(entry.index(), 3, 150), scenario);
             }
             assertThat(f.log.term()).as(scenario).isEqualTo(3);
             assertThat(f.log.votedFor()).as(scenario).isEqualTo(CANDIDATE);
             return true;
         } catch (CorruptLogException e) {
             // The epoch has already advanced, and unreadable slot copies are rewritten.
-            assertThat(e)
-                    .as(scenario)
-                    .hasMessageContaining("/simulated/")
-                    .hasMessageContaining("Nothing in it was changed");
+            assertThat(e).as(scenario).hasMessageContainingAll("/simulated/", "Nothing in it was changed");
             if (SegmentHeader.sequenceOf(e.file()) >= 0 && before.list().contains(e.file())) {
                 assertThat(corrupted.bytes(e.file())).as(scenario).isEqualTo(before.bytes(e.file()));
             }
@@ -60,17 +55,16 @@ final class StoppedNode {
     /** Returns a directory with full segments, a snapshot, summaries and a compacted file. */
     static SimulatedDisk withMessages() {
         SimulatedDisk disk = new SimulatedDisk();
-        LogFixture f = LogQueueModel.openLog(disk);
-        LogQueueModel scenario = new LogQueueModel(f.log);
+        LogQueueModel scenario = LogQueueModel.open(disk);
         for (int i = 0; i < 90; i++) {
             scenario.send(i % 10 == 0 ? 2 : 1, 1, 150);
         }
         scenario.take(1, 40);
         scenario.snapshot();
-        LogFixture.reclaim(f.log, 4);
+        LogFixture.reclaim(scenario.log, 4);
         scenario.send(2, 3, 100);
         scenario.take(1, 1);
-        f.close();
+        scenario.close();
         assertThat(disk.list()).anyMatch(n -> n.startsWith("carried-")).anyMatch(n -> n.endsWith(".idx"));
         return disk.killed();
     }
@@ -81,8 +75,7 @@ final class StoppedNode {
      */
     static boolean servesMessages(SimulatedDisk corrupted, String scenario) {
         try {
-            LogFixture f = LogQueueModel.openLog(corrupted);
-            LogQueueModel found = new LogQueueModel(f.log);
+            LogQueueModel found = LogQueueModel.open(corrupted);
             assertThat(found.queues.get(1L)).as(scenario).containsExactly(42, 82);
             assertThat(found.queues.get(2L)).as(scenario).containsExactly(1, 13);
             found.checkBodies(scenario);

@@ -7,8 +7,8 @@ import io.raftqueue.internal.engine.log.SnapshotFile.LiveQueue;
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -79,21 +79,12 @@ class TakenMessagesFramesTest {
 
     /** Builds a first frame in which messages 10 and 11 of queue 4 are waiting and queue 6 is empty. */
     private static byte[] frame(List<MessageRange> taken) {
-        SnapshotFile file = new SnapshotFile(
-                new StoredSnapshot(9, 1, 1, EncodedState.of(new byte[0]), new byte[0]),
-                9,
-                0,
-                10,
-                List.of(new LiveQueue(4, 10, 12), new LiveQueue(6, 3, 3)),
-                SnapshotFile.NO_RUNS);
+        SnapshotFile file = SnapshotBytes.installed(9, new LiveQueue(4, 10, 12), new LiveQueue(6, 3, 3));
         return SnapshotBytes.firstFrame(new TransferredSnapshot(file, taken));
     }
 
     private static byte[] messages(long queue, long firstId, int count) {
-        List<byte[]> bodies = new ArrayList<>();
-        for (int i = 0; i < count; i++) {
-            bodies.add(new byte[3]);
-        }
+        List<byte[]> bodies = Collections.nCopies(count, new byte[3]);
         return TransferFormat.frame(TransferFormat.MESSAGES, CompactedFileWriter.payload(queue, firstId, bodies));
     }
 

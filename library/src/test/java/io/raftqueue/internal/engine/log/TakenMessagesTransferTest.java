@@ -23,7 +23,7 @@ class TakenMessagesTransferTest {
      * Returns a leader on which 10 of 30 messages of queue 1 and all 8 of queue 2 are taken, and queue 3 is deleted.
      */
     private static LogQueueModel leader() {
-        LogQueueModel model = new LogQueueModel(openLog(new SimulatedDisk()).log);
+        LogQueueModel model = LogQueueModel.open(new SimulatedDisk());
         model.log.saveTermAndVote(4, null);
         model.sendEntries(10, 1, 3, 300);
         model.send(2, 8, 100);
@@ -43,6 +43,9 @@ class TakenMessagesTransferTest {
             new MessageRange(2, 1, 8),
             new MessageRange(3, 1, 2), // was dropped
             new MessageRange(9, 1, 5)); // never existed
+
+    private final SimulatedDisk disk = new SimulatedDisk();
+    private LogQueueModel leader = leader();
 
     private static byte[] stream(SegmentedLog leader, List<MessageRange> wanted) {
         ByteArrayOutputStream all = new ByteArrayOutputStream();
@@ -84,7 +87,6 @@ class TakenMessagesTransferTest {
 
     @Test
     void onlyRequestedMessagesBelowHeadAreReadable() {
-        LogQueueModel leader = leader();
         byte[] stream = stream(leader.log, WANTED);
         for (int chunkBytes : new int[] {1, 77, stream.length}) {
             LogFixture f = openLog(new SimulatedDisk());
@@ -103,10 +105,8 @@ class TakenMessagesTransferTest {
 
     @Test
     void countersExcludeTakenMessages() {
-        LogQueueModel leader = new LogQueueModel(openLog(new SimulatedDisk()).log);
-        for (int i = 0; i < 40; i++) {
-            leader.send(1, 50, 10);
-        }
+        leader = LogQueueModel.open(new SimulatedDisk());
+        leader.sendEntries(40, 1, 50, 10);
         leader.take(1, 1900);
         leader.snapshot();
         List<LogFixture> both = List.of(openLog(new SimulatedDisk()), openLog(new SimulatedDisk()));
@@ -127,10 +127,8 @@ class TakenMessagesTransferTest {
 
     @Test
     void secondReclaimReleasesTakenMessagesAndTheirFile() {
-        LogQueueModel leader = leader();
         leader.take(1, 20);
         leader.snapshot();
-        SimulatedDisk disk = new SimulatedDisk();
         LogFixture f = openLog(disk);
         installed(f.log, stream(leader.log, List.of(new MessageRange(1, 5, 3), new MessageRange(2, 1, 8))));
         f.log.reclaim();
@@ -145,13 +143,10 @@ class TakenMessagesTransferTest {
     /** Otherwise the first reclaim would delete them with the file that they arrived in. */
     @Test
     void takenMessagesSurviveCompaction() {
-        LogQueueModel leader = leader();
-        SimulatedDisk disk = new SimulatedDisk();
         LogFixture f = openLog(disk);
         installed(f.log, stream(leader.log, List.of(new MessageRange(1, 2, 1))));
         LogQueueModel follower = new LogQueueModel(f.log);
-        List<String> before =
-                disk.list().stream().filter(n -> n.startsWith("carried-")).toList();
+        List<String> before = disk.list("carried-", "");
         follower.take(1, 19);
         follower.snapshot();
         f.log.reclaim();
@@ -165,9 +160,7 @@ class TakenMessagesTransferTest {
 
     @Test
     void restartDropsOnlyTakenMessages() {
-        LogQueueModel leader = leader();
         byte[] stream = stream(leader.log, WANTED);
-        SimulatedDisk disk = new SimulatedDisk();
         installed(openLog(disk).log, stream);
         LogFixture again = openLog(disk.crash(n -> false));
         LogQueueModel follower = new LogQueueModel(again.log);
@@ -182,7 +175,6 @@ class TakenMessagesTransferTest {
 
     @Test
     void messagesReclaimedByLeaderAreOmitted() {
-        LogQueueModel leader = leader();
         leader.log.reclaim();
         leader.log.reclaim();
         assertThat(readable(leader.log, 1, 11)).as("forgotten").isEmpty();
@@ -192,7 +184,6 @@ class TakenMessagesTransferTest {
     /** The forwarding member's copy has gaps. */
     @Test
     void receiverForwardsTakenMessages() {
-        LogQueueModel leader = leader();
         LogFixture second = openLog(new SimulatedDisk());
         installed(second.log, stream(leader.log, WANTED));
         LogFixture third = openLog(new SimulatedDisk());
@@ -205,7 +196,6 @@ class TakenMessagesTransferTest {
     /** A range may extend into the waiting messages or overlap another range. */
     @Test
     void noMessageIsSentTwice() {
-        LogQueueModel leader = leader();
         byte[] once = stream(leader.log, List.of(new MessageRange(1, 4, 7)));
         byte[] requested = stream(
                 leader.log, List.of(new MessageRange(1, 6, 20), new MessageRange(1, 4, 4), new MessageRange(1, 5, 1)));
@@ -214,7 +204,6 @@ class TakenMessagesTransferTest {
 
     @Test
     void theStreamIsTheSameFromEveryOffset() {
-        LogQueueModel leader = leader();
         byte[] stream = stream(leader.log, WANTED);
         Random random = new Random(3);
         try (OutgoingSnapshot source = leader.log.openSnapshotSource(snapshot -> WANTED)) {

@@ -13,19 +13,17 @@ import org.junit.jupiter.api.Timeout;
 class TruncationDuringSnapshotTest {
     private final SimulatedDisk disk = new SimulatedDisk();
     private final SlowDisk slow = new SlowDisk(disk);
-    private final LogFixture f = LogQueueModel.openLog(slow);
-    private final LogQueueModel model = new LogQueueModel(f.log);
+    private final LogQueueModel model = LogQueueModel.open(slow);
 
     private void appendUncommitted(int entries) {
-        long first = f.log.lastIndex() + 1;
-        f.log.append(LogFixture.entries(first, first + entries - 1, 1, 500));
+        long first = model.log.lastIndex() + 1;
+        model.log.append(LogFixture.entries(first, first + entries - 1, 1, 500));
     }
 
     private void assertSurvivesPowerCut() {
-        f.log.sync();
-        try (LogFixture after = LogQueueModel.openLog(disk.crash(n -> false))) {
-            assertThat(after.log.lastIndex()).isEqualTo(f.log.lastIndex());
-            LogQueueModel found = new LogQueueModel(after.log);
+        model.log.sync();
+        try (LogQueueModel found = LogQueueModel.open(disk.crash(n -> false))) {
+            assertThat(found.log.lastIndex()).isEqualTo(model.log.lastIndex());
             assertThat(LogQueueModel.encode(found.queues)).isEqualTo(LogQueueModel.encode(model.queues));
             found.checkBodies("after a power cut");
         }
@@ -40,15 +38,11 @@ class TruncationDuringSnapshotTest {
         SnapshotDraft draft = model.draft();
         appendUncommitted(12);
         CountDownLatch resume = new CountDownLatch(1);
-        CompletableFuture<Void> stalled = new CompletableFuture<>();
-        slow.before(operation -> operation.matches("create log-.*idx.tmp"), () -> {
-            stalled.complete(null);
-            ConcurrentSyncTest.awaitQuietly(resume);
-        });
-        CompletableFuture<Void> snapshot = ConcurrentSyncTest.inNewThread(() -> f.log.publish(draft));
+        var stalled = slow.stallBefore(operation -> operation.matches("create log-.*idx.tmp"), resume);
+        CompletableFuture<Void> snapshot = ConcurrentSyncTest.inNewThread(() -> model.log.publish(draft));
         stalled.join();
 
-        f.log.truncateFrom(model.applied + 1);
+        model.log.truncateFrom(model.applied + 1);
         resume.countDown();
         snapshot.join();
         model.send(1, 1, 300);
@@ -63,10 +57,10 @@ class TruncationDuringSnapshotTest {
         model.take(1, 7);
         appendUncommitted(1); // does not fit into the same segment
         model.snapshot();
-        LogFixture.reclaim(f.log, 3);
+        LogFixture.reclaim(model.log, 3);
 
-        f.log.truncateFrom(model.applied + 1);
-        f.log.reclaim();
+        model.log.truncateFrom(model.applied + 1);
+        model.log.reclaim();
 
         assertSurvivesPowerCut();
     }

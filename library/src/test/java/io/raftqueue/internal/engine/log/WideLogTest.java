@@ -131,9 +131,8 @@ class WideLogTest {
         /** Returns the bytes read for each message of a backup. */
         long backUp() {
             long before = disk.bytesRead();
-            try (OutgoingSnapshot source = log.openSnapshotSource(snapshot -> List.of())) {
-                assertThat(source.read(0, Integer.MAX_VALUE)).hasSizeGreaterThan((int) sent);
-            }
+            assertThat(LogFixture.transferred(log, List.of(), Integer.MAX_VALUE))
+                    .hasSizeGreaterThan((int) sent);
             return (disk.bytesRead() - before) / sent;
         }
 

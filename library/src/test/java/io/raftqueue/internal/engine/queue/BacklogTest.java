@@ -1,6 +1,7 @@
 package io.raftqueue.internal.engine.queue;
 
 import static io.raftqueue.internal.engine.queue.TestCommands.applyNext;
+import static io.raftqueue.internal.engine.queue.TestCommands.several;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
@@ -17,7 +18,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.UUID;
-import java.util.stream.Stream;
 import org.assertj.core.data.Percentage;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -31,10 +31,12 @@ class BacklogTest {
     private static final int TEN_MILLION = 10_000_000;
     private static final int EIGHT_KILOBYTES = 8 * 1024;
 
+    private final QueueState state = new QueueState();
+    private Backlog backlog = new Backlog(CommandCodec.LEVEL, new BucketBudget());
+
     @Test
     @Tag("slow")
     void mixedSizesAndTimesFitInAFewKilobytes() {
-        QueueState state = new QueueState();
         Random random = new Random(42);
         long bytes = 0;
         long serial = 0;
@@ -59,7 +61,6 @@ class BacklogTest {
     @Test
     @Tag("heavy")
     void shortBacklogIsExact() {
-        Backlog backlog = new Backlog(CommandCodec.LEVEL, new BucketBudget());
         ArrayDeque<long[]> reference = new ArrayDeque<>();
         Random random = new Random(7);
         for (int i = 0; i < 100_000; i++) {
@@ -81,7 +82,6 @@ class BacklogTest {
 
     @Test
     void longBacklogStaysAccurateWhileDraining() {
-        Backlog backlog = new Backlog(CommandCodec.LEVEL, new BucketBudget());
         ArrayDeque<long[]> reference = new ArrayDeque<>();
         Random random = new Random(8);
         long exactBytes = 0;
@@ -109,7 +109,6 @@ class BacklogTest {
 
     @Test
     void backlogIsExactAgainAfterDraining() {
-        Backlog backlog = new Backlog(CommandCodec.LEVEL, new BucketBudget());
         for (int i = 0; i < 1_000_000; i++) {
             backlog.add(i % 2 == 0 ? 10 : 1_000, 0, i, false);
         }
@@ -128,7 +127,6 @@ class BacklogTest {
      */
     @Test
     void byteLimitHoldsForMixedSizes() {
-        Backlog backlog = new Backlog(CommandCodec.LEVEL, new BucketBudget());
         ArrayDeque<Integer> reference = new ArrayDeque<>();
         Random random = new Random(9);
         long limit = 50_000_000;
@@ -157,7 +155,6 @@ class BacklogTest {
 
     @Test
     void byteBoundedTakeNeverExceedsItsBound() {
-        Backlog backlog = new Backlog(CommandCodec.LEVEL, new BucketBudget());
         ArrayDeque<Integer> reference = new ArrayDeque<>();
         Random random = new Random(10);
         long takes = 0;
@@ -183,17 +180,10 @@ class BacklogTest {
 
     @Test
     void mergingSparesShortBacklogsAndKeepsTheTotals() {
-        var state = new QueueState();
         var random = new Random(11);
         Map.of("long", 5_000, "medium", 1_000, "short", 4).forEach((queue, count) -> {
-            apply(state, new Command.Configure(queue, Map.of(Setting.MAX_BYTES, 1L << 40)));
-            apply(
-                    state,
-                    new Command.SendAll(
-                            queue,
-                            Stream.generate(() -> message(random.nextInt(100), 1))
-                                    .limit(count)
-                                    .toList()));
+            apply(new Command.Configure(queue, Map.of(Setting.MAX_BYTES, 1L << 40)));
+            apply(new Command.SendAll(queue, several(count, () -> message(random.nextInt(100), 1))));
         });
         long bytes = state.stats("long").bytes();
         QueueUsage ofLong = state.usage("long");
@@ -203,14 +193,14 @@ class BacklogTest {
 
         assertThat(state.mostBuckets()).isEqualTo(5_000);
 
-        apply(state, new MergeBuckets("any", 1_000));
+        apply(new MergeBuckets("any", 1_000));
 
         assertThat(state.usage("long").messageHeap()).isLessThan(ofLong.messageHeap() / 2);
         assertThat(state.usage("medium")).isEqualTo(ofMedium);
         QueueState restored = QueueState.restore(state.snapshot());
         assertThat(restored.mergeableBucketBytes()).isEqualTo(state.mergeableBucketBytes());
 
-        apply(state, new MergeBuckets("any", 4));
+        apply(new MergeBuckets("any", 4));
         apply(restored, new MergeBuckets("any", 4));
 
         assertThat(state.mergeableBucketBytes()).isZero();
@@ -224,7 +214,7 @@ class BacklogTest {
     void mergingEndsBelowAnyLimitAndLosesNoBytes() {
         var random = new Random(12);
         for (int limit = 4; limit < 70; limit++) {
-            var backlog = new Backlog(CommandCodec.LEVEL, new BucketBudget());
+            backlog = new Backlog(CommandCodec.LEVEL, new BucketBudget());
             for (int i = 0; i < 400; i++) {
                 backlog.add((long) Math.pow(10, random.nextDouble() * 6), 0, i, false);
             }
@@ -246,14 +236,13 @@ class BacklogTest {
     /** All of this backlog's bytes are at its head, so two buckets would be enough to tell that they have left. */
     @Test
     void aMergedQueueAcceptsSendsAgainOnceItsLargeMessagesAreTaken() {
-        var state = new QueueState();
-        apply(state, new Command.Configure("q", Map.of(Setting.MAX_BYTES, 1_050_000L)));
-        apply(state, new Command.SendAll("q", Collections.nCopies(10, message(100_000, 1))));
-        apply(state, new Command.SendAll("q", Collections.nCopies(990, message(10, 1))));
+        apply(new Command.Configure("q", Map.of(Setting.MAX_BYTES, 1_050_000L)));
+        apply(new Command.SendAll("q", Collections.nCopies(10, message(100_000, 1))));
+        apply(new Command.SendAll("q", Collections.nCopies(990, message(10, 1))));
 
-        apply(state, new MergeBuckets("any", MergeBuckets.MIN_LIMIT));
-        apply(state, new Command.Take("q", 10, 0, false));
-        apply(state, new Command.SendAll("q", List.of(message(100_000, 1))));
+        apply(new MergeBuckets("any", MergeBuckets.MIN_LIMIT));
+        apply(new Command.Take("q", 10, 0, false));
+        apply(new Command.SendAll("q", List.of(message(100_000, 1))));
 
         assertThat(state.stats("q").depth())
                 .as(
@@ -270,7 +259,7 @@ class BacklogTest {
         var backlogs = new ArrayDeque<Backlog>();
         long before = retainedHeap();
         for (int queue = 0; queue < 200; queue++) {
-            var backlog = new Backlog(CommandCodec.LEVEL_10, new BucketBudget());
+            backlog = new Backlog(CommandCodec.LEVEL_10, new BucketBudget());
             for (int i = 0; i < 60_000; i++) {
                 backlog.add(10, 0, 1, true);
             }
@@ -287,8 +276,12 @@ class BacklogTest {
         return Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory();
     }
 
-    private static void apply(QueueState state, Command command) {
-        applyNext(state, state.appliedIndex() + 1, command);
+    private void apply(Command command) {
+        apply(state, command);
+    }
+
+    private static void apply(QueueState target, Command command) {
+        applyNext(target, target.appliedIndex() + 1, command);
     }
 
     private static MessageBody message(int size, long sentAt) {

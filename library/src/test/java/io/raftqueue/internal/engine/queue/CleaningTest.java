@@ -18,7 +18,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -34,11 +33,7 @@ class CleaningTest {
     private final StateWithLog node = new StateWithLog();
 
     private void sendNumbered(String queue, int count, int bytes) {
-        node.send(
-                queue,
-                IntStream.rangeClosed(1, count)
-                        .mapToObj(number -> outgoing(body("" + number, bytes)))
-                        .toList());
+        node.send(queue, count, number -> outgoing(body("" + (number + 1), bytes)));
     }
 
     private void delete(String queue, long first, long last) {
@@ -122,21 +117,14 @@ class CleaningTest {
 
     private static MessageBody withMetadata(String kind, int number) {
         String text = "x".repeat(1_000) + number;
-        return new MessageBody(
-                new byte[1],
-                kind.equals("content type") ? text : "",
-                kind.equals("header") ? Map.of("name", text) : Map.of(),
-                1,
-                kind.equals("key") ? text : null);
+        String type = kind.equals("content type") ? text : "";
+        Map<String, String> headers = kind.equals("header") ? Map.of("name", text) : Map.of();
+        return new MessageBody(new byte[1], type, headers, 1, kind.equals("key") ? text : null);
     }
 
     private void sendWithMetadata(String kind, long delayMillis) {
         node.send("q", List.of(new OutgoingMessage(body("delayed", 7), 3_600_000, -1)));
-        node.send(
-                "q",
-                IntStream.range(0, 600)
-                        .mapToObj(number -> new OutgoingMessage(withMetadata(kind, number), delayMillis, -1))
-                        .toList());
+        node.send("q", 600, number -> new OutgoingMessage(withMetadata(kind, number), delayMillis, -1));
         node.time += 10;
         node.restart();
     }

@@ -15,6 +15,7 @@ import io.raftqueue.internal.model.command.OutcomeStats;
 import io.raftqueue.internal.model.command.Rewrite;
 import io.raftqueue.internal.model.command.Rewritten;
 import io.raftqueue.internal.model.command.SendingCommand;
+import io.raftqueue.internal.model.command.SendingCommand.OutgoingMessage;
 import io.raftqueue.internal.model.command.Setting;
 import io.raftqueue.internal.model.command.StoredOutcome;
 import java.util.ArrayList;
@@ -143,10 +144,7 @@ class ManyOutcomesTest {
 
     @Test
     void largePurgeCancelsAtOnce() {
-        List<SendingCommand.OutgoingMessage> mixed = IntStream.range(0, 9_000)
-                .mapToObj(i -> new SendingCommand.OutgoingMessage(body("job", 3), i % 2 == 0 ? HOUR : -1, -1))
-                .toList();
-        queues.send("q", mixed);
+        queues.send("q", 9_000, i -> new OutgoingMessage(body("job", 3), i % 2 == 0 ? HOUR : -1, -1));
         queues.apply(new Command.Purge("q"));
         assertThat(stats().kept()).isLessThan(9_000);
         for (int step = 0; step < 2; step++) {
@@ -220,12 +218,10 @@ class ManyOutcomesTest {
     void aRewriteOfAnotherBodyDoesNotReplaceAResult() {
         ackWithResults(sendAndLease(1));
         StoredOutcome stored = outcome(1);
-        queues.apply(new Rewrite(
-                "q", queues.uid("q"), List.of(new Rewritten(1, queues.uid("q"), stored.body(), body("job", 3)))));
-        queues.apply(new Rewrite(
-                "q",
-                queues.uid("q"),
-                List.of(new Rewritten(1, stored.bodyQueue(), stored.body() + 1, body("error", 5)))));
+        long uid = queues.uid("q");
+        var ofMessage = new Rewritten(1, uid, stored.body(), body("job", 3));
+        var ofError = new Rewritten(1, stored.bodyQueue(), stored.body() + 1, body("error", 5));
+        Stream.of(ofMessage, ofError).forEach(other -> queues.apply(new Rewrite("q", uid, List.of(other))));
 
         assertThat(result(1)).isEqualTo("result 1");
     }
@@ -242,9 +238,9 @@ class ManyOutcomesTest {
     @Test
     void keysOfOneRangeTakeAboutWhatTheyCountAndExpireInSteps() {
         queues.set("q", Setting.DEDUPLICATION_WINDOW, 0);
-        List<SendingCommand.OutgoingMessage> keyed = IntStream.rangeClosed(1, 9_000)
+        List<OutgoingMessage> keyed = IntStream.rangeClosed(1, 9_000)
                 .mapToObj(id -> new MessageBody(new byte[1], "text/plain", Map.of(), 0, "key " + id))
-                .map(message -> new SendingCommand.OutgoingMessage(message, -1, -1))
+                .map(message -> new OutgoingMessage(message, -1, -1))
                 .toList();
         queues.apply(new SendingCommand.SendEach("q", keyed, null));
         queues.apply(new Command.Purge("q"));

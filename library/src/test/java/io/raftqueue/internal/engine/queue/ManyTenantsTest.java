@@ -15,7 +15,6 @@ import io.raftqueue.internal.model.command.TenantStats;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -31,11 +30,7 @@ class ManyTenantsTest {
     private final StateWithLog node = new StateWithLog();
 
     private void sendOneEach(int tenants) {
-        node.send(
-                "q",
-                IntStream.range(0, tenants)
-                        .mapToObj(number -> outgoing(ofTenant("t" + number, BODY)))
-                        .toList());
+        node.send("q", tenants, number -> outgoing(ofTenant("t" + number, BODY)));
     }
 
     private void send(String tenant, int messages) {

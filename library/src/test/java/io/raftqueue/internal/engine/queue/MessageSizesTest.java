@@ -14,7 +14,6 @@ import io.raftqueue.internal.model.command.Setting;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -32,11 +31,7 @@ class MessageSizesTest {
     private void sendMixed(int largeBytes) {
         MessageBody small = body("small", 100);
         MessageBody large = body("large", largeBytes);
-        node.send(
-                "q",
-                IntStream.rangeClosed(1, EVERY * LARGE_MESSAGES)
-                        .mapToObj(id -> outgoing(id % EVERY == 0 ? large : small))
-                        .toList());
+        node.send("q", EVERY * LARGE_MESSAGES, number -> outgoing((number + 1) % EVERY == 0 ? large : small));
     }
 
     private List<Delivery> lease(long maxBytes) {
@@ -65,11 +60,10 @@ class MessageSizesTest {
         requeueAll();
 
         for (int left = LARGE_MESSAGES; left > 0; left -= 5) {
-            assertThat(
-                            takes
-                                    ? node.take("q", 5L * largeBytes)
-                                    : lease(5L * largeBytes).size())
-                    .isEqualTo(5);
+            int fetched = takes
+                    ? node.take("q", 5L * largeBytes)
+                    : lease(5L * largeBytes).size();
+            assertThat(fetched).isEqualTo(5);
         }
     }
 

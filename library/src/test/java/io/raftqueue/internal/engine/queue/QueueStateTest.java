@@ -10,12 +10,17 @@ import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.CommandBatch;
 import io.raftqueue.internal.model.command.CommandCodec;
 import io.raftqueue.internal.model.command.DeliveryCommand;
+import io.raftqueue.internal.model.command.DeliveryCommand.Delivery;
+import io.raftqueue.internal.model.command.DeliveryCommand.Lease;
 import io.raftqueue.internal.model.command.MessageBody;
 import io.raftqueue.internal.model.command.ReplicatedQueueStats;
 import io.raftqueue.internal.model.command.Result;
 import io.raftqueue.internal.model.command.Rewrite;
 import io.raftqueue.internal.model.command.Rewritten;
-import io.raftqueue.internal.model.command.SendingCommand;
+import io.raftqueue.internal.model.command.SendingCommand.AckAndSend;
+import io.raftqueue.internal.model.command.SendingCommand.OutgoingMessage;
+import io.raftqueue.internal.model.command.SendingCommand.SendEach;
+import io.raftqueue.internal.model.command.SendingCommand.TargetedSend;
 import io.raftqueue.internal.model.command.Setting;
 import io.raftqueue.internal.model.command.StoredMessage;
 import io.raftqueue.internal.model.command.StoredState;
@@ -72,13 +77,12 @@ class QueueStateTest {
 
     @Test
     void keyAndItsQuotedFormInOneBatchAreTwoMessages() {
-        List<SendingCommand.OutgoingMessage> messages = new ArrayList<>();
+        List<OutgoingMessage> messages = new ArrayList<>();
         for (String key : List.of("\"A-1\"", "A-1", "A-1")) {
             var body = new MessageBody(new byte[key.length()], "text/plain", Map.of(), 0, key);
-            messages.add(new SendingCommand.OutgoingMessage(body, -1, -1));
+            messages.add(new OutgoingMessage(body, -1, -1));
         }
-        var batch = new CommandBatch(
-                CommandCodec.LEVEL_7, NODE, 1, 1, List.of(new SendingCommand.SendEach("orders", messages)));
+        var batch = new CommandBatch(CommandCodec.LEVEL_7, NODE, 1, 1, List.of(new SendEach("orders", messages)));
 
         assertThat(state.apply(1, 0, batch, Changes.NONE))
                 .isEqualTo(new BatchResult.Applied(List.of(new Result.SentEach(List.of(1L, 2L, 2L)))));
@@ -86,7 +90,7 @@ class QueueStateTest {
 
     private BatchResult sendWithKey(int level, long serial, String key) {
         var body = new MessageBody(new byte[1], "text/plain", Map.of(), 0, key);
-        var send = new SendingCommand.SendEach("orders", List.of(new SendingCommand.OutgoingMessage(body, -1, -1)));
+        var send = new SendEach("orders", List.of(new OutgoingMessage(body, -1, -1)));
         return state.apply(serial, 0, new CommandBatch(level, NODE, 1, serial, List.of(send)), Changes.NONE);
     }
 
@@ -122,15 +126,14 @@ class QueueStateTest {
     void memberRestoredAtAnyLevelMatchesTheOthers() {
         QueueState restarted = new QueueState();
         MessageBody body = new MessageBody(new byte[3], "text/plain", Map.of(), 5, null);
-        var sendWithTtl =
-                new SendingCommand.SendEach("orders", List.of(new SendingCommand.OutgoingMessage(body, -1, 5_000)));
+        var sendWithTtl = new SendEach("orders", List.of(new OutgoingMessage(body, -1, 5_000)));
         Command putBack =
                 new Command.PutBack("orders", 1, List.of(new Command.Returned(1, body), new Command.Returned(2, body)));
         int serial = 0;
         for (int level = 1; level <= CommandCodec.LEVEL; level = Math.max(level + 1, CommandCodec.LEVEL_5)) {
             List<Command> commands = new ArrayList<>(List.of(new Command.Send("orders", body)));
             if (level > 1) {
-                commands.addAll(List.of(sendWithTtl, new DeliveryCommand.Lease("orders", 1, 0, 1_000, 7), putBack));
+                commands.addAll(List.of(sendWithTtl, new Lease("orders", 1, 0, 1_000, 7), putBack));
             }
             commands.add(new Command.Take("orders", 2));
             commands.add(new Command.Take("orders", 2));
@@ -221,23 +224,22 @@ class QueueStateTest {
         state.apply(3, 0, new CommandBatch(NODE, 1, 2, List.of(send, take)), Changes.NONE);
 
         long uid = state.stats("q").uid();
-        assertThat(QueueState.cachedTakes(new WireReader("snapshot", state.snapshot()), NODE))
-                .containsExactly(new Result.Taken(uid, 1, 2), new Result.Taken(uid, 5, 1));
-        assertThat(QueueState.cachedTakes(new WireReader("snapshot", state.snapshot()), OTHER))
-                .containsExactly(new Result.Taken(uid, 3, 2));
-        assertThat(QueueState.cachedTakes(new WireReader("snapshot", state.snapshot()), new UUID(5, 5)))
-                .isEmpty();
+        assertThat(cachedTakes(NODE)).containsExactly(new Result.Taken(uid, 1, 2), new Result.Taken(uid, 5, 1));
+        assertThat(cachedTakes(OTHER)).containsExactly(new Result.Taken(uid, 3, 2));
+        assertThat(cachedTakes(new UUID(5, 5))).isEmpty();
 
         for (int serial = 3; serial <= Session.MAX_CACHED_RESULTS + 1; serial++) {
             state.apply(1 + serial, 0, batch(serial), Changes.NONE);
         }
-        assertThat(QueueState.cachedTakes(new WireReader("snapshot", state.snapshot()), NODE))
+        assertThat(cachedTakes(NODE))
                 .as("the first result is no longer cached")
                 .containsExactly(new Result.Taken(uid, 5, 1));
         state.apply(100, 0, new CommandBatch(NODE, 2, 1, List.of(send)), Changes.NONE);
-        assertThat(QueueState.cachedTakes(new WireReader("snapshot", state.snapshot()), NODE))
-                .as("after a restart")
-                .isEmpty();
+        assertThat(cachedTakes(NODE)).as("after a restart").isEmpty();
+    }
+
+    private List<Result.Taken> cachedTakes(UUID member) {
+        return QueueState.cachedTakes(new WireReader("snapshot", state.snapshot()), member);
     }
 
     @Test
@@ -275,13 +277,13 @@ class QueueStateTest {
         };
         int maxLeased = ReplicatedQueueStats.MAX_LEASED;
         apply(new Command.SendAll("orders", Collections.nCopies(maxLeased + 1, EMPTY)), changes);
-        var first = (Result.Leased) apply(new DeliveryCommand.Lease("orders", maxLeased, 0, 0, 7), changes);
+        var first = (Result.Leased) apply(new Lease("orders", maxLeased, 0, 0, 7), changes);
         assertThat(first.count()).isEqualTo(maxLeased);
-        assertThat(((Result.Leased) apply(new DeliveryCommand.Lease("orders", 1, 0, 0, 0), changes)).count())
+        assertThat(((Result.Leased) apply(new Lease("orders", 1, 0, 0, 0), changes)).count())
                 .isZero();
         assertThat(reported.get(2).hasMoreAvailableThan(reported.get(1))).isFalse();
 
-        var done = new DeliveryCommand.Delivery(first.firstId(), first.entry());
+        var done = new Delivery(first.firstId(), first.entry());
         apply(new DeliveryCommand.Ack("orders", first.queueUid(), List.of(done)), changes);
 
         assertThat(reported.get(3).hasMoreAvailableThan(reported.get(2))).isTrue();
@@ -327,7 +329,7 @@ class QueueStateTest {
         for (int i = 0; i < queues; i++) {
             String queue = "orders" + i;
             apply(new Command.SendAll(queue, Collections.nCopies(100, EMPTY)));
-            apply(new DeliveryCommand.Lease(queue, 1, 0, 0, 7));
+            apply(new Lease(queue, 1, 0, 0, 7));
             apply(new Command.Take(queue, 99));
         }
         // A long backlog is not rewritten for a few deletions in its middle, and does not block the other queues.
@@ -369,12 +371,8 @@ class QueueStateTest {
     @Test
     void groupHeaderIsIgnoredAtLevel1() {
         MessageBody body = new MessageBody(new byte[0], "text/plain", Map.of(":group", "x"), 0, null);
-        var batch = new CommandBatch(
-                CommandCodec.LEVEL_1,
-                NODE,
-                1,
-                1,
-                List.of(new Command.SendAll("orders", List.of(body, body, body)), new Command.Take("orders", 3)));
+        Command send = new Command.SendAll("orders", List.of(body, body, body));
+        var batch = new CommandBatch(CommandCodec.LEVEL_1, NODE, 1, 1, List.of(send, new Command.Take("orders", 3)));
 
         var outcome = (BatchResult.Applied) state.apply(1, 0, batch, Changes.NONE);
 
@@ -384,12 +382,10 @@ class QueueStateTest {
     @Test
     void ackWithSendsIsIdempotentAfterItsQueueIsDeleted() {
         apply(new Command.Send("orders", EMPTY));
-        var leased = (Result.Leased) apply(new DeliveryCommand.Lease("orders", 1, 0, 0, 7));
-        var ack = new SendingCommand.AckAndSend(
-                "orders",
-                leased.queueUid(),
-                new DeliveryCommand.Delivery(leased.firstId(), leased.entry()),
-                List.of(new SendingCommand.TargetedSend("bills", EMPTY)));
+        var leased = (Result.Leased) apply(new Lease("orders", 1, 0, 0, 7));
+        var sends = List.of(new TargetedSend("bills", EMPTY));
+        var ack = new AckAndSend(
+                "orders", leased.queueUid(), TestCommands.deliveries(leased).get(0), sends);
         Result first = apply(ack);
         assertThat(first).isInstanceOf(Result.SentEach.class);
         apply(new Command.DeleteQueue("orders"));
@@ -433,7 +429,7 @@ class QueueStateTest {
         int many = callers * each;
         apply(new Command.SendAll("orders", Collections.nCopies(many, EMPTY)));
         for (int rejected = 0; rejected < many; rejected += 1_000) {
-            apply(rejectionOf("orders", (Result.Leased) apply(new DeliveryCommand.Lease("orders", 1_000, 0, 0, 7))));
+            apply(rejectionOf("orders", (Result.Leased) apply(new Lease("orders", 1_000, 0, 0, 7))));
         }
         apply(new Command.Purge("orders"));
         apply(new DeliveryCommand.Requeue("orders", 0, many));
@@ -472,7 +468,7 @@ class QueueStateTest {
     }
 
     private static Command sendWithKeys(int count) {
-        return new SendingCommand.SendEach(
+        return new SendEach(
                 "orders",
                 IntStream.range(0, count)
                         .mapToObj(i -> StateWithLog.outgoing(

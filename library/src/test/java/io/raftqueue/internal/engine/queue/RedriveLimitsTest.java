@@ -17,7 +17,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -83,8 +82,7 @@ class RedriveLimitsTest {
         node.send("dead", Collections.nCopies(4, outgoing(body("foreign", KIB * KIB))));
         node.send("q", body("own", 3));
         node.reject("q", node.lease("q", 1), null);
-        var found = node.state.findMovableDeadLetters("", 1);
-        node.apply(found.command(List.of(found.prepare(found.messages().get(0), body("own", 3), null))));
+        node.apply(node.nextMove(1));
         node.apply(new StartRedrive("q", true, "dead", true, List.of("q"), List.of(), null, 0, 1));
 
         assertThat(steps()).containsExactly(0, 1);
@@ -177,11 +175,7 @@ class RedriveLimitsTest {
     @CsvSource({"999, 2", "1000, 1"})
     void afterAThousandGroupsWithASkippedMessageAllGroupsStay(int skippedGroups, int moved) {
         node.set("q", Setting.MAX_MESSAGE_BYTES, 1);
-        node.send(
-                "dead",
-                IntStream.range(0, skippedGroups)
-                        .mapToObj(group -> outgoing(inGroup("g" + group, body("xx", 2))))
-                        .toList());
+        node.send("dead", skippedGroups, group -> outgoing(inGroup("g" + group, body("xx", 2))));
         node.send("dead", inGroup("g0", body("a", 1)), inGroup("other", body("b", 1)), body("c", 1));
         drain(0);
 

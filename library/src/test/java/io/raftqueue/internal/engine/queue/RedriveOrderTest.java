@@ -120,11 +120,7 @@ class RedriveOrderTest {
     void moreGroupsThanARedriveRemembersStayInOrder() {
         int groups = 1_100;
         node.setDeadLetterQueue("q", "dead");
-        node.send(
-                "q",
-                IntStream.range(0, 2 * groups)
-                        .mapToObj(number -> outgoing(letter("g" + number % groups, "" + number, 1)))
-                        .toList());
+        node.send("q", 2 * groups, number -> outgoing(letter("g" + number % groups, "" + number, 1)));
         rejectAll();
         node.apply(node.nextMove(groups));
 

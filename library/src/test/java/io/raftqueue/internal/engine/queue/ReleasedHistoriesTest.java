@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.queue;
 
+import static java.util.Map.entry;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.base.text.HeaderFilter;
@@ -12,7 +13,13 @@ import io.raftqueue.internal.model.command.CommandBatch;
 import io.raftqueue.internal.model.command.CommandCodec;
 import io.raftqueue.internal.model.command.CommandTag;
 import io.raftqueue.internal.model.command.ConfigureOptions;
+import io.raftqueue.internal.model.command.ConfigureOptions.Precondition;
 import io.raftqueue.internal.model.command.DeliveryCommand;
+import io.raftqueue.internal.model.command.DeliveryCommand.Delivery;
+import io.raftqueue.internal.model.command.DeliveryCommand.Lease;
+import io.raftqueue.internal.model.command.DeliveryCommand.Nack;
+import io.raftqueue.internal.model.command.DeliveryCommand.NackType;
+import io.raftqueue.internal.model.command.DeliveryCommand.SettleAnyDelivery;
 import io.raftqueue.internal.model.command.ExtendExpiry;
 import io.raftqueue.internal.model.command.ForgetRecords;
 import io.raftqueue.internal.model.command.LimitOutcomes;
@@ -30,6 +37,11 @@ import io.raftqueue.internal.model.command.Rewrite;
 import io.raftqueue.internal.model.command.Rewritten;
 import io.raftqueue.internal.model.command.Scheduling;
 import io.raftqueue.internal.model.command.SendingCommand;
+import io.raftqueue.internal.model.command.SendingCommand.AckAndSend;
+import io.raftqueue.internal.model.command.SendingCommand.OutgoingMessage;
+import io.raftqueue.internal.model.command.SendingCommand.SendEach;
+import io.raftqueue.internal.model.command.SendingCommand.SendMode;
+import io.raftqueue.internal.model.command.SendingCommand.TargetedSend;
 import io.raftqueue.internal.model.command.Setting;
 import io.raftqueue.internal.model.command.ShortenDelays;
 import io.raftqueue.internal.model.command.StartRedrive;
@@ -49,6 +61,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.zip.CRC32;
@@ -192,7 +205,7 @@ class ReleasedHistoriesTest {
 
         // The first dead letter of a group fails again after the move of both was prepared
         script.apply(new Command.Configure(
-                "q1", Map.of(), new ConfigureOptions(ConfigureOptions.Precondition.NONE, "q2", Map.of(), Set.of(), 1)));
+                "q1", Map.of(), new ConfigureOptions(Precondition.NONE, "q2", Map.of(), Set.of(), 1)));
         script.send("q1", 2, Map.of(ReservedHeaders.GROUP, "g"));
         script.rejectNext("q1");
         script.rejectNext("q1");
@@ -242,20 +255,20 @@ class ReleasedHistoriesTest {
         }
 
         void send(String queue, int count, Map<String, String> headers) {
-            apply(new SendingCommand.SendEach(
-                    queue, Collections.nCopies(count, new SendingCommand.OutgoingMessage(body(headers), -1, -1))));
+            apply(new SendEach(queue, Collections.nCopies(count, new OutgoingMessage(body(headers), -1, -1))));
         }
 
         void rejectNext(String queue) {
-            var leased = (Result.Leased) apply(new DeliveryCommand.Lease(queue, 1, 0, 0, 7));
-            var delivery = new DeliveryCommand.Delivery(leased.firstId(), leased.entry());
-            apply(new DeliveryCommand.Nack(
-                    queue, leased.queueUid(), List.of(delivery), DeliveryCommand.NackType.REJECT, -1, null));
+            var leased = (Result.Leased) apply(new Lease(queue, 1, 0, 0, 7));
+            var delivery = new Delivery(leased.firstId(), leased.entry());
+            apply(new Nack(queue, leased.queueUid(), List.of(delivery), NackType.REJECT, -1, null));
         }
     }
 
     /** Has its own command generator, because those of other tests change with the newest rules. */
     private static final class History {
+        private static final Command IDLE = new DeliveryCommand.PassTime("q0");
+
         private final int newest;
         private final int size;
         private final SplittableRandom random;
@@ -374,13 +387,13 @@ class ReleasedHistoriesTest {
                 case 9, 10, 11 -> new Command.Take(queue, 1 + random.nextInt(size), random.nextInt(3) * 9L * size);
                 case 12, 13, 14, 15 -> putBack(queue);
                 case 16, 17, 18, 19, 20, 21 ->
-                    new DeliveryCommand.Lease(
+                    new Lease(
                             queue,
                             1 + random.nextInt(size),
                             random.nextInt(3) * 9L * size,
                             random.nextInt(3) * 2_000L,
                             7);
-                case 22, 23, 24, 25, 26 -> settle();
+                case 22, 23, 24, 25, 26 -> forAnyLease(this::settle);
                 case 27 -> new DeliveryCommand.Requeue(queue, 0, 1 + random.nextInt(size));
                 case 28 -> new DeliveryCommand.Delete(queue, 1 + random.nextInt(100 * size));
                 case 29 -> random.nextInt(5) == 0 ? new DeliveryCommand.PurgeDead(queue) : rewrite(queue);
@@ -396,11 +409,11 @@ class ReleasedHistoriesTest {
                 case 6 -> new SendingCommand.SendMany(queue, List.of(targeted(queue), targeted(queue())));
                 case 7 -> new SendingCommand.Cancel(queue, name());
                 case 8, 9, 10, 11 ->
-                    new DeliveryCommand.Lease(
+                    new Lease(
                             queue,
                             1 + random.nextInt(size),
                             random.nextInt(3) * 9L * size,
-                            random.nextInt(8) == 0 ? DeliveryCommand.Lease.INSTANT : random.nextInt(3) * 2_000L,
+                            random.nextInt(8) == 0 ? Lease.INSTANT : random.nextInt(3) * 2_000L,
                             7,
                             random.nextBoolean() ? "c" + random.nextInt(3) : null,
                             random.nextBoolean(),
@@ -412,7 +425,7 @@ class ReleasedHistoriesTest {
                             queue, idIn(queue, StoredState.FAILED, StoredState.REJECTED), message(null));
                 case 16, 17 -> settingsWithOptions(queue);
                 case 18, 19 -> moveDeadLetters();
-                case 20, 21, 22 -> settleWithOptions();
+                case 20, 21, 22 -> forAnyLease(this::settleWithOptions);
                 default -> anyCommand();
             };
         }
@@ -422,7 +435,7 @@ class ReleasedHistoriesTest {
             return switch (random.nextInt(60)) {
                 case 0, 1, 2, 3, 4, 5 -> leaseInOrder(queue);
                 case 6, 7, 8 -> sendGroups(queue);
-                case 9, 10, 11 -> settleAsSqs();
+                case 9, 10, 11 -> forAnyLease(this::settleAsSqs);
                 case 12, 13, 14 -> rejectRun();
                 case 15 ->
                     new ShortenDelays(
@@ -460,7 +473,7 @@ class ReleasedHistoriesTest {
                 case 15 -> new Unsubscribe(topic(), queue);
                 case 16, 17 ->
                     new Command.Configure(queue, Map.of(Setting.KEEP_OUTCOMES, random.nextInt(9) * 400_000L));
-                case 18, 19, 20, 21 -> ackWithResults();
+                case 18, 19, 20, 21 -> leased.isEmpty() ? IDLE : ackWithResults(leased.removeLast());
                 case 22 -> new LimitOutcomes(queue, 1 + random.nextInt(3_000));
                 default -> level8Command();
             };
@@ -469,7 +482,7 @@ class ReleasedHistoriesTest {
         private Command level10Command() {
             String queue = queue();
             return switch (random.nextInt(40)) {
-                case 0, 1, 2, 3 -> storeProgress();
+                case 0, 1, 2, 3 -> forAnyLease(this::storeProgress);
                 case 4, 5 -> new CancelMessage(queue, idIn(queue, StoredState.LEASED, StoredState.DELAYED));
                 case 6 ->
                     random.nextBoolean()
@@ -479,13 +492,23 @@ class ReleasedHistoriesTest {
             };
         }
 
-        private Command storeProgress() {
-            if (leased.isEmpty()) {
-                return new DeliveryCommand.PassTime("q0");
-            }
-            Result.Leased run = List.copyOf(leased).get(random.nextInt(leased.size()));
-            var delivery = new DeliveryCommand.Delivery(run.firstId() + random.nextInt(run.count()), run.entry());
-            return new StoreProgress(queueOf(run.queueUid(), "q0"), run.queueUid(), delivery, message(null));
+        private Command forAnyLease(Function<Result.Leased, Command> command) {
+            return leased.isEmpty() ? IDLE : command.apply(List.copyOf(leased).get(random.nextInt(leased.size())));
+        }
+
+        private static List<Delivery> firstOf(Result.Leased run) {
+            return IntStream.range(0, Math.min(run.count(), 20))
+                    .mapToObj(i -> new Delivery(run.firstId() + i, run.entry()))
+                    .toList();
+        }
+
+        private String queueOf(Result.Leased run) {
+            return queueOf(run.queueUid(), "q0");
+        }
+
+        private Command storeProgress(Result.Leased run) {
+            var delivery = new Delivery(run.firstId() + random.nextInt(run.count()), run.entry());
+            return new StoreProgress(queueOf(run), run.queueUid(), delivery, message(null));
         }
 
         private String tenant() {
@@ -498,30 +521,30 @@ class ReleasedHistoriesTest {
         }
 
         private Command sendOfTenants(String queue) {
-            List<SendingCommand.OutgoingMessage> all = new ArrayList<>();
+            List<OutgoingMessage> all = new ArrayList<>();
             for (int i = random.nextInt(Math.min(size, 100)); i >= 0; i--) {
                 all.add(random.nextInt(12) == 0 ? withoutTenant() : withTenant());
             }
-            return new SendingCommand.SendEach(queue, all, new SendingCommand.SendMode(false, false, null));
+            return new SendEach(queue, all, new SendMode(false, false, null));
         }
 
         /** Returns a large message, or a retry that may have gained or lost the mark of a request's trace. */
-        private SendingCommand.OutgoingMessage withoutTenant() {
+        private OutgoingMessage withoutTenant() {
             Map<String, String> headers =
                     random.nextBoolean() ? Map.of(ReservedHeaders.TRACE_OF_REQUEST, "1") : Map.of();
             MessageBody body = random.nextInt(8) == 0
                     ? new MessageBody(new byte[random.nextInt(100_000)], "", headers, time, null)
                     : message("marked" + random.nextInt(size)).withHeaders(headers);
-            return new SendingCommand.OutgoingMessage(body, -1, -1);
+            return new OutgoingMessage(body, -1, -1);
         }
 
-        private SendingCommand.OutgoingMessage withTenant() {
-            SendingCommand.OutgoingMessage plain = random.nextInt(4) == 0 ? scheduled() : sending(null);
+        private OutgoingMessage withTenant() {
+            OutgoingMessage plain = random.nextInt(4) == 0 ? scheduled() : sending(null);
             Map<String, String> headers = new TreeMap<>(plain.message().headers());
             headers.put(ReservedHeaders.TENANT, tenant());
             headers.put("type", "v" + random.nextInt(12));
             Scheduling scheduling = plain.scheduling();
-            return new SendingCommand.OutgoingMessage(
+            return new OutgoingMessage(
                     plain.message().withHeaders(headers),
                     plain.delayMillis(),
                     plain.timeToLiveMillis(),
@@ -529,19 +552,13 @@ class ReleasedHistoriesTest {
         }
 
         private Command tenantSettings(String queue) {
-            return new Command.Configure(
-                    queue,
-                    Map.of(
-                            Setting.TENANT_MAX_LEASED,
-                            random.nextInt(2) * random.nextLong(size),
-                            Setting.TENANT_RATE_MESSAGES,
-                            random.nextInt(2) * random.nextLong(size),
-                            Setting.TENANT_RATE_PERIOD,
-                            500L + random.nextInt(5_000),
-                            Setting.TENANT_MAX_MESSAGES,
-                            random.nextInt(3) * 2L * size,
-                            Setting.FAIR_RECEIVES,
-                            random.nextLong(2)));
+            Map<Setting, Long> settings = Map.ofEntries(
+                    entry(Setting.TENANT_MAX_LEASED, random.nextInt(2) * random.nextLong(size)),
+                    entry(Setting.TENANT_RATE_MESSAGES, random.nextInt(2) * random.nextLong(size)),
+                    entry(Setting.TENANT_RATE_PERIOD, 500L + random.nextInt(5_000)),
+                    entry(Setting.TENANT_MAX_MESSAGES, random.nextInt(3) * 2L * size),
+                    entry(Setting.FAIR_RECEIVES, random.nextLong(2)));
+            return new Command.Configure(queue, settings);
         }
 
         private Command subscribe(String topic) {
@@ -556,26 +573,15 @@ class ReleasedHistoriesTest {
             return new Subscribe(topic, List.of(subscriber), random.nextBoolean(), time);
         }
 
-        private Command ackWithResults() {
-            if (leased.isEmpty()) {
-                return new DeliveryCommand.PassTime("q0");
-            }
-            Result.Leased run = leased.removeLast();
-            String queue = queueOf(run.queueUid(), "q0");
-            List<DeliveryCommand.Delivery> deliveries = IntStream.range(0, Math.min(run.count(), 20))
-                    .mapToObj(i -> new DeliveryCommand.Delivery(run.firstId() + i, run.entry()))
-                    .toList();
+        private Command ackWithResults(Result.Leased run) {
+            String queue = queueOf(run);
+            List<Delivery> deliveries = firstOf(run);
             DeliveryCommand.SettleCommand ack = switch (random.nextInt(3)) {
                 case 0 -> new DeliveryCommand.Ack(queue, run.queueUid(), deliveries);
-                case 1 ->
-                    new DeliveryCommand.SettleAnyDelivery(
-                            queue, run.queueUid(), deliveries, DeliveryCommand.SettleAnyDelivery.ACK);
+                case 1 -> new SettleAnyDelivery(queue, run.queueUid(), deliveries, SettleAnyDelivery.ACK);
                 default ->
-                    new SendingCommand.AckAndSend(
-                            queue,
-                            run.queueUid(),
-                            deliveries.get(0),
-                            List.of(new SendingCommand.TargetedSend(queue(), withTenant())));
+                    new AckAndSend(
+                            queue, run.queueUid(), deliveries.get(0), List.of(new TargetedSend(queue(), withTenant())));
             };
             List<Integer> positions = List.of(random.nextInt(ack.deliveries().size()));
             return switch (random.nextInt(5)) {
@@ -585,9 +591,9 @@ class ReleasedHistoriesTest {
             };
         }
 
-        private DeliveryCommand.Lease leaseInOrder(String queue) {
+        private Lease leaseInOrder(String queue) {
             int runLength = random.nextInt(5);
-            return new DeliveryCommand.Lease(
+            return new Lease(
                     queue,
                     1 + random.nextInt(size),
                     0,
@@ -602,56 +608,41 @@ class ReleasedHistoriesTest {
 
         /** Sends few groups, which form runs; messages with what remains of a queue's TTL; and retries with other traces. */
         private Command sendGroups(String queue) {
-            List<SendingCommand.OutgoingMessage> all = new ArrayList<>();
+            List<OutgoingMessage> all = new ArrayList<>();
             for (int i = random.nextInt(Math.min(size, 20)); i >= 0; i--) {
                 boolean keyed = random.nextInt(5) == 0;
                 Map<String, String> headers = keyed
                         ? Map.of(ReservedHeaders.REQUEST_TRACE, "t" + random.nextInt(9))
                         : Map.of(ReservedHeaders.GROUP, "g" + random.nextInt(2));
                 boolean ttlFromQueue = !keyed && random.nextInt(4) == 0;
-                all.add(new SendingCommand.OutgoingMessage(
+                all.add(new OutgoingMessage(
                         message(keyed ? "traced" + random.nextInt(size) : null).withHeaders(headers),
                         -1,
                         ttlFromQueue ? 9_000 : -1,
                         new Scheduling(0, Scheduling.OnName.UNNAMED, false, ttlFromQueue, false)));
             }
-            return new SendingCommand.SendEach(queue, all, new SendingCommand.SendMode(false, false, null));
+            return new SendEach(queue, all, new SendMode(false, false, null));
         }
 
-        private Command settleAsSqs() {
-            if (leased.isEmpty()) {
-                return new DeliveryCommand.PassTime("q0");
-            }
-            Result.Leased run = List.copyOf(leased).get(random.nextInt(leased.size()));
-            String queue = queueOf(run.queueUid(), "q0");
-            var deliveries =
-                    List.of(new DeliveryCommand.Delivery(run.firstId() + random.nextInt(run.count()), run.entry()));
+        private Command settleAsSqs(Result.Leased run) {
+            String queue = queueOf(run);
+            var deliveries = List.of(new Delivery(run.firstId() + random.nextInt(run.count()), run.entry()));
             return random.nextInt(3) == 0
                     ? new DeliveryCommand.AckLeased(queue, run.queueUid(), deliveries)
-                    : new DeliveryCommand.SettleAnyDelivery(
+                    : new SettleAnyDelivery(
                             queue,
                             run.queueUid(),
                             deliveries,
-                            random.nextBoolean() ? DeliveryCommand.SettleAnyDelivery.ACK : random.nextInt(3) * 1_500L);
+                            random.nextBoolean() ? SettleAnyDelivery.ACK : random.nextInt(3) * 1_500L);
         }
 
         /** Supplies the redrives with dead letters. */
         private Command rejectRun() {
             if (leased.isEmpty()) {
-                return new DeliveryCommand.PassTime("q0");
+                return IDLE;
             }
             Result.Leased run = leased.getLast();
-            List<DeliveryCommand.Delivery> deliveries = new ArrayList<>();
-            for (int i = 0; i < Math.min(run.count(), 20); i++) {
-                deliveries.add(new DeliveryCommand.Delivery(run.firstId() + i, run.entry()));
-            }
-            return new DeliveryCommand.Nack(
-                    queueOf(run.queueUid(), "q0"),
-                    run.queueUid(),
-                    deliveries,
-                    DeliveryCommand.NackType.REJECT,
-                    -1,
-                    null);
+            return new Nack(queueOf(run), run.queueUid(), firstOf(run), NackType.REJECT, -1, null);
         }
 
         private String otherQueue(String queue) {
@@ -664,9 +655,7 @@ class ReleasedHistoriesTest {
             Set<StoredState> states = dead
                     ? EnumSet.of(StoredState.FAILED, StoredState.REJECTED)
                     : EnumSet.of(StoredState.READY, StoredState.DELAYED);
-            List<Rewritten> messages = state.messages(queue, states, 0, 3).stream()
-                    .map(item -> new Rewritten(item.id(), item.bodyQueue(), item.body(), message(null)))
-                    .toList();
+            List<Rewritten> messages = copies(state.messages(queue, states, 0, 3));
             return messages.isEmpty()
                     ? new DeliveryCommand.PassTime(queue)
                     : new Redrive(queue, state.stats(queue).uid(), dead, otherQueue(queue), messages);
@@ -716,22 +705,20 @@ class ReleasedHistoriesTest {
 
         private Command sendWithMode(String queue) {
             boolean retried = random.nextInt(4) == 0;
-            List<SendingCommand.OutgoingMessage> all = new ArrayList<>();
+            List<OutgoingMessage> all = new ArrayList<>();
             for (int i = random.nextInt(Math.min(size, 20)); i >= 0; i--) {
                 all.add(retried ? sending(null) : scheduled());
             }
-            return new SendingCommand.SendEach(
-                    queue,
-                    all,
-                    new SendingCommand.SendMode(
-                            random.nextInt(4) == 0, random.nextBoolean(), retried ? "r" + random.nextInt(9) : null));
+            var mode = new SendMode(
+                    random.nextInt(4) == 0, random.nextBoolean(), retried ? "r" + random.nextInt(9) : null);
+            return new SendEach(queue, all, mode);
         }
 
-        private SendingCommand.TargetedSend targeted(String queue) {
-            return new SendingCommand.TargetedSend(queue, scheduled());
+        private TargetedSend targeted(String queue) {
+            return new TargetedSend(queue, scheduled());
         }
 
-        private SendingCommand.OutgoingMessage scheduled() {
+        private OutgoingMessage scheduled() {
             int priority = random.nextInt(2) * random.nextInt(10);
             Scheduling.OnName onName = List.of(
                             Scheduling.OnName.UNNAMED, Scheduling.OnName.REPLACE, Scheduling.OnName.KEEP)
@@ -744,7 +731,7 @@ class ReleasedHistoriesTest {
                 headers.put(":name", name());
             }
             long delay = random.nextInt(4) / 3 * 2_000L - 1;
-            return new SendingCommand.OutgoingMessage(
+            return new OutgoingMessage(
                     message(random.nextInt(5) == 0 ? "k" + random.nextInt(90 * size) : null)
                             .withHeaders(headers),
                     delay,
@@ -754,55 +741,41 @@ class ReleasedHistoriesTest {
 
         private Command settingsWithOptions(String queue) {
             if (random.nextInt(6) == 0) {
-                return new Command.Configure(
-                        queue,
-                        Map.of(Setting.FIFO, 1L),
-                        new ConfigureOptions(ConfigureOptions.Precondition.ABSENT, null, Map.of(), Set.of(), time));
+                var create = new ConfigureOptions(Precondition.ABSENT, null, Map.of(), Set.of(), time);
+                return new Command.Configure(queue, Map.of(Setting.FIFO, 1L), create);
             }
-            return new Command.Configure(
-                    queue,
-                    Map.of(
-                            Setting.MAX_LEASED,
-                            random.nextInt(3) * 2L * size,
-                            Setting.RATE_MESSAGES,
-                            random.nextInt(3) / 2 * 2L * size,
-                            Setting.RATE_PERIOD,
-                            500L + random.nextInt(2_000),
-                            Setting.MAX_MESSAGE_BYTES,
-                            random.nextInt(6) / 5 * 10L,
-                            Setting.MAX_DELIVERIES,
-                            random.nextLong(3)),
-                    new ConfigureOptions(
-                            random.nextBoolean()
-                                    ? ConfigureOptions.Precondition.NONE
-                                    : ConfigureOptions.Precondition.EXISTS,
-                            random.nextInt(4) == 0 ? "" : random.nextInt(4) == 0 ? null : queue(),
-                            Map.of("l" + random.nextInt(4), "v" + random.nextInt(4)),
-                            Set.of("l" + random.nextInt(4)),
-                            time));
+            Map<Setting, Long> settings = Map.ofEntries(
+                    entry(Setting.MAX_LEASED, random.nextInt(3) * 2L * size),
+                    entry(Setting.RATE_MESSAGES, random.nextInt(3) / 2 * 2L * size),
+                    entry(Setting.RATE_PERIOD, 500L + random.nextInt(2_000)),
+                    entry(Setting.MAX_MESSAGE_BYTES, random.nextInt(6) / 5 * 10L),
+                    entry(Setting.MAX_DELIVERIES, random.nextLong(3)));
+            var options = new ConfigureOptions(
+                    random.nextBoolean() ? Precondition.NONE : Precondition.EXISTS,
+                    random.nextInt(4) == 0 ? "" : random.nextInt(4) == 0 ? null : queue(),
+                    Map.of("l" + random.nextInt(4), "v" + random.nextInt(4)),
+                    Set.of("l" + random.nextInt(4)),
+                    time);
+            return new Command.Configure(queue, settings, options);
         }
 
         private Command moveDeadLetters() {
             DeadLetterMoves.Candidates found = state.findMovableDeadLetters("", size);
             if (found == null) {
-                return settle();
+                return forAnyLease(this::settle);
             }
             return found.command(found.messages().stream()
                     .map(dead -> found.prepare(dead, message(null), "broken"))
                     .toList());
         }
 
-        private Command settleWithOptions() {
-            if (leased.isEmpty()) {
-                return new DeliveryCommand.PassTime("q0");
-            }
-            Result.Leased run = List.copyOf(leased).get(random.nextInt(leased.size()));
-            String queue = queueOf(run.queueUid(), "q0");
-            var delivery = new DeliveryCommand.Delivery(run.firstId(), run.entry());
+        private Command settleWithOptions(Result.Leased run) {
+            String queue = queueOf(run);
+            var delivery = new Delivery(run.firstId(), run.entry());
             return random.nextBoolean()
                     ? new DeliveryCommand.Extend(
                             queue, run.queueUid(), List.of(delivery), random.nextInt(3) * 1_500L, true)
-                    : new SendingCommand.AckAndSend(queue, run.queueUid(), delivery, List.of(targeted(queue())));
+                    : new AckAndSend(queue, run.queueUid(), delivery, List.of(targeted(queue())));
         }
 
         private String queueOf(long uid, String ifDeleted) {
@@ -814,56 +787,45 @@ class ReleasedHistoriesTest {
         }
 
         private Command settings(String queue) {
-            return new Command.Configure(
-                    queue,
-                    Map.of(
-                            Setting.MAX_DELIVERIES,
-                            random.nextLong(4),
-                            Setting.DELAY,
-                            random.nextInt(3) / 2 * 700L,
-                            Setting.TIME_TO_LIVE,
-                            random.nextInt(2) * 20_000L,
-                            Setting.KEEP_EXPIRED,
-                            random.nextLong(2),
-                            Setting.DEDUPLICATION_WINDOW,
-                            random.nextInt(4) * 50_000L,
-                            Setting.PAUSED,
-                            random.nextLong(8) / 7));
+            Map<Setting, Long> settings = Map.ofEntries(
+                    entry(Setting.MAX_DELIVERIES, random.nextLong(4)),
+                    entry(Setting.DELAY, random.nextInt(3) / 2 * 700L),
+                    entry(Setting.TIME_TO_LIVE, random.nextInt(2) * 20_000L),
+                    entry(Setting.KEEP_EXPIRED, random.nextLong(2)),
+                    entry(Setting.DEDUPLICATION_WINDOW, random.nextInt(4) * 50_000L),
+                    entry(Setting.PAUSED, random.nextLong(8) / 7));
+            return new Command.Configure(queue, settings);
         }
 
-        private Command settle() {
-            if (leased.isEmpty()) {
-                return new DeliveryCommand.PassTime("q0");
-            }
-            Result.Leased run = List.copyOf(leased).get(random.nextInt(leased.size()));
-            String queue = queueOf(run.queueUid(), "q0");
-            List<DeliveryCommand.Delivery> subset = new ArrayList<>();
+        private Command settle(Result.Leased run) {
+            String queue = queueOf(run);
+            List<Delivery> subset = new ArrayList<>();
             for (int i = random.nextInt(3);
                     i < run.count() && subset.size() < DeliveryCommand.MAX_DELIVERIES;
                     i += 1 + i % 5 / 4) {
-                subset.add(new DeliveryCommand.Delivery(run.firstId() + i, run.entry()));
+                subset.add(new Delivery(run.firstId() + i, run.entry()));
             }
             if (subset.isEmpty()) {
-                subset.add(new DeliveryCommand.Delivery(run.firstId(), run.entry()));
+                subset.add(new Delivery(run.firstId(), run.entry()));
             }
             return switch (random.nextInt(10)) {
                 case 0, 1, 2 ->
-                    new DeliveryCommand.Nack(
+                    new Nack(
                             queue,
                             run.queueUid(),
                             subset,
-                            DeliveryCommand.NackType.values()[random.nextInt(3)],
+                            NackType.values()[random.nextInt(3)],
                             random.nextInt(3) * 900L - 1,
                             random.nextBoolean() ? message(null) : null);
                 case 3 -> new DeliveryCommand.Extend(queue, run.queueUid(), subset, random.nextInt(9_000));
                 case 4, 5, 6 ->
-                    new SendingCommand.AckAndSend(
+                    new AckAndSend(
                             queue,
                             run.queueUid(),
                             subset.get(0),
                             List.of(
-                                    new SendingCommand.TargetedSend(queue(), message(null)),
-                                    new SendingCommand.TargetedSend(queue(), sending(null))));
+                                    new TargetedSend(queue(), message(null)),
+                                    new TargetedSend(queue(), sending(null))));
                 default -> new DeliveryCommand.Ack(queue, run.queueUid(), subset);
             };
         }
@@ -887,26 +849,27 @@ class ReleasedHistoriesTest {
             if (subset.isEmpty() || stats == null) {
                 return new DeliveryCommand.PassTime(queue);
             }
-            return new Rewrite(
-                    queue,
-                    stats.uid(),
-                    subset.stream()
-                            .map(item -> new Rewritten(item.id(), item.bodyQueue(), item.body(), message(null)))
-                            .toList());
+            return new Rewrite(queue, stats.uid(), copies(subset));
+        }
+
+        private List<Rewritten> copies(List<StoredMessage> messages) {
+            return messages.stream()
+                    .map(item -> new Rewritten(item.id(), item.bodyQueue(), item.body(), message(null)))
+                    .toList();
         }
 
         private Command sendEach(String queue) {
-            List<SendingCommand.OutgoingMessage> all = new ArrayList<>();
+            List<OutgoingMessage> all = new ArrayList<>();
             for (int i = random.nextInt(Math.min(size, 500)); i >= 0; i--) {
                 all.add(sending(random.nextInt(3) == 0 ? "k" + random.nextInt(9 * size) : null));
             }
-            return new SendingCommand.SendEach(queue, all);
+            return new SendEach(queue, all);
         }
 
-        private SendingCommand.OutgoingMessage sending(String key) {
+        private OutgoingMessage sending(String key) {
             boolean grouped = key == null && random.nextInt(4) == 0;
             MessageBody message = message(key);
-            return new SendingCommand.OutgoingMessage(
+            return new OutgoingMessage(
                     grouped
                             ? new MessageBody(
                                     message.payload(),

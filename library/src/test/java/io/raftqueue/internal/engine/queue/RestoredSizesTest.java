@@ -2,6 +2,7 @@ package io.raftqueue.internal.engine.queue;
 
 import static io.raftqueue.internal.engine.queue.StateWithLog.body;
 import static io.raftqueue.internal.engine.queue.TestCommands.deliveries;
+import static io.raftqueue.internal.engine.queue.TestCommands.several;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.model.command.Command;
@@ -16,7 +17,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -50,10 +50,7 @@ class RestoredSizesTest {
             switch (replaying.state.stats(queue) == null ? 0 : random.nextInt(12)) {
                 case 0, 1, 2, 3 ->
                     apply(new Command.SendAll(
-                            queue,
-                            Stream.generate(() -> BODIES.get(random.nextInt(BODIES.size())))
-                                    .limit(3L * max)
-                                    .toList()));
+                            queue, several(3 * max, () -> BODIES.get(random.nextInt(BODIES.size())))));
                 case 4, 5, 6, 7 -> leaseAndSettle(queue, max, random, stepsAtLevel8 == 0);
                 case 8 -> apply(new Command.Take(queue, max, FETCH_BYTES, true));
                 case 9 -> apply(new DeliveryCommand.Requeue(queue, 0, max));

@@ -75,11 +75,7 @@ class StateLimitsTest {
 
     @Test
     void aLargePurgeReleasesEveryBodyInStepsThatSurviveARestart() {
-        node.send(
-                "q",
-                IntStream.range(0, 4_100)
-                        .mapToObj(i -> new OutgoingMessage(SMALL, i % 2 == 0 ? -1 : 60_000, -1))
-                        .toList());
+        node.send("q", 4_100, i -> new OutgoingMessage(SMALL, i % 2 == 0 ? -1 : 60_000, -1));
 
         assertThat(node.apply(new Command.Purge("q"))).isEqualTo(new Result.Purged(4_100));
         assertThat(node.messages("q")).isEmpty();

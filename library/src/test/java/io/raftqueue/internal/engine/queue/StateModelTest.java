@@ -1,19 +1,27 @@
 package io.raftqueue.internal.engine.queue;
 
+import static io.raftqueue.internal.engine.queue.TestCommands.several;
+import static java.util.Map.entry;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.base.text.ReservedHeaders;
 import io.raftqueue.internal.base.wire.MalformedBytesException;
 import io.raftqueue.internal.engine.queue.ReferenceModel.InjectedBug;
+import io.raftqueue.internal.engine.queue.ReferenceModel.ModelQueue;
 import io.raftqueue.internal.model.command.AckWithResults;
 import io.raftqueue.internal.model.command.CancelMessage;
 import io.raftqueue.internal.model.command.CancelRedrive;
 import io.raftqueue.internal.model.command.ClientCommand;
 import io.raftqueue.internal.model.command.Command;
+import io.raftqueue.internal.model.command.Command.Configure;
 import io.raftqueue.internal.model.command.CommandBatch;
 import io.raftqueue.internal.model.command.CommandCodec;
 import io.raftqueue.internal.model.command.ConfigureOptions;
 import io.raftqueue.internal.model.command.DeliveryCommand;
+import io.raftqueue.internal.model.command.DeliveryCommand.Delivery;
+import io.raftqueue.internal.model.command.DeliveryCommand.Lease;
+import io.raftqueue.internal.model.command.DeliveryCommand.Nack;
+import io.raftqueue.internal.model.command.DeliveryCommand.NackType;
 import io.raftqueue.internal.model.command.DeliveryCommand.Pipelining;
 import io.raftqueue.internal.model.command.EncodedBatches;
 import io.raftqueue.internal.model.command.ExtendExpiry;
@@ -35,6 +43,10 @@ import io.raftqueue.internal.model.command.Rewritten;
 import io.raftqueue.internal.model.command.Scheduling;
 import io.raftqueue.internal.model.command.Selection;
 import io.raftqueue.internal.model.command.SendingCommand;
+import io.raftqueue.internal.model.command.SendingCommand.AckAndSend;
+import io.raftqueue.internal.model.command.SendingCommand.OutgoingMessage;
+import io.raftqueue.internal.model.command.SendingCommand.SendEach;
+import io.raftqueue.internal.model.command.SendingCommand.TargetedSend;
 import io.raftqueue.internal.model.command.Setting;
 import io.raftqueue.internal.model.command.ShortenDelays;
 import io.raftqueue.internal.model.command.StartRedrive;
@@ -217,7 +229,7 @@ class StateModelTest {
 
         private final Map<String, ReplicatedQueueStats> statsByQueue = new TreeMap<>();
         /** All deliveries so far, by queue uid. */
-        private final Map<Long, List<DeliveryCommand.Delivery>> deliveriesByQueue = new HashMap<>();
+        private final Map<Long, List<Delivery>> deliveriesByQueue = new HashMap<>();
 
         private byte[] encoded = new byte[0];
         private long index;
@@ -347,11 +359,9 @@ class StateModelTest {
 
         private void recordDeliveries(Result result) {
             if (result instanceof Result.Leased leased) {
-                for (int i = 0; i < leased.count(); i++) {
-                    deliveriesByQueue
-                            .computeIfAbsent(leased.queueUid(), uid -> new ArrayList<>())
-                            .add(new DeliveryCommand.Delivery(leased.firstId() + i, leased.entry()));
-                }
+                deliveriesByQueue
+                        .computeIfAbsent(leased.queueUid(), uid -> new ArrayList<>())
+                        .addAll(TestCommands.deliveries(leased));
             }
         }
 
@@ -443,7 +453,7 @@ class StateModelTest {
                             .toList());
         }
 
-        private void compare(String name, ReferenceModel.ModelQueue queue) {
+        private void compare(String name, ModelQueue queue) {
             assertThat(statsByQueue.get(name))
                     .extracting(ReplicatedQueueStats::sent)
                     .isEqualTo(queue.sent);
@@ -476,7 +486,7 @@ class StateModelTest {
             }
         }
 
-        private void compareSelections(String name, ReferenceModel.ModelQueue queue) {
+        private void compareSelections(String name, ModelQueue queue) {
             for (String messageName : List.of("n0", "n1")) {
                 ReferenceModel.Message waiting = queue.waiting(messageName);
                 assertThat(state.select(name, new Selection.Named(messageName)).stream()
@@ -495,7 +505,7 @@ class StateModelTest {
 
         private Set<List<Long>> liveBodies() {
             Set<List<Long>> liveBodies = new HashSet<>();
-            for (ReferenceModel.ModelQueue queue : model.queues.values()) {
+            for (ModelQueue queue : model.queues.values()) {
                 for (ReferenceModel.Message message : queue.messages.values()) {
                     liveBodies.add(List.of(message.bodyQueue, message.body));
                     liveBodies.add(List.of(queue.secondaryUid, message.errorBody));
@@ -508,7 +518,7 @@ class StateModelTest {
 
         /** The state reports a lower bound, which is 0 only if there is no token. */
         private int tokens(String name) {
-            ReferenceModel.ModelQueue queue = model.queues.get(name);
+            ModelQueue queue = model.queues.get(name);
             long exact = queue.setting(Setting.RATE_MESSAGES) == 0 ? 0 : queue.tokens();
             int reported = statsByQueue.get(name).deliveries().tokens();
             assertThat((long) reported).as("tokens").isBetween(Math.min(1, exact), exact);
@@ -517,7 +527,7 @@ class StateModelTest {
 
         /** The backlog is short enough here for bytes and times to be exact. {@link OutcomeModel} checks the outcomes. */
         private static ReplicatedQueueStats expectedStats(
-                String name, ReferenceModel.ModelQueue queue, int tokens, OutcomeStats outcomes) {
+                String name, ModelQueue queue, int tokens, OutcomeStats outcomes) {
             List<ReferenceModel.Message> ready = queue.in(state -> state == StoredState.READY);
             List<ReferenceModel.Message> available = queue.ready();
             ReferenceModel.Message head =
@@ -622,18 +632,16 @@ class StateModelTest {
 
         /** Returns commands that independent choices would seldom put in this order. */
         private List<Supplier<List<Command>>> rareSequence(String queue) {
-            Command lease = new DeliveryCommand.Lease(queue, 9, 0, 1_000, 7);
+            Command lease = new Lease(queue, 9, 0, 1_000, 7);
             Supplier<List<Command>> deliver =
                     () -> List.of(new Command.SendAll(queue, List.of(message(), message(), message())), lease);
-            Supplier<List<Command>> reject = () -> List.of(nackLeased(queue, DeliveryCommand.NackType.REJECT));
+            Supplier<List<Command>> reject = () -> List.of(nackLeased(queue, NackType.REJECT));
             return switch (random.nextInt(jobs ? 5 : 3)) {
                 case 0 -> { // a send is repeated after its keys have expired and the window has grown again
                     Command keyed = sendEach(queue);
                     yield List.of(
-                            () -> List.of(
-                                    keyed, new Command.Configure(queue, Map.of(Setting.DEDUPLICATION_WINDOW, 1L))),
-                            () -> List.of(
-                                    new Command.Configure(queue, Map.of(Setting.DEDUPLICATION_WINDOW, 2_000L)), keyed));
+                            () -> List.of(keyed, new Configure(queue, Map.of(Setting.DEDUPLICATION_WINDOW, 1L))),
+                            () -> List.of(new Configure(queue, Map.of(Setting.DEDUPLICATION_WINDOW, 2_000L)), keyed));
                 }
                 case 1 -> // dead letters survive a purge, and are then taken and returned
                     List.of(
@@ -643,41 +651,41 @@ class StateModelTest {
                             () -> List.of(new Command.Take(queue, 3)),
                             () -> List.of(putBack(queue)));
                 case 2 -> { // a message outlives its TTL while it is leased, and returns just before a lease
-                    var shortLived = new SendingCommand.OutgoingMessage(message(), 0, 5);
+                    var shortLived = new OutgoingMessage(message(), 0, 5);
                     yield List.of(
-                            () -> List.of(new SendingCommand.SendEach(queue, List.of(shortLived)), lease),
-                            () -> List.of(nackLeased(queue, DeliveryCommand.NackType.RETRY), lease));
+                            () -> List.of(new SendEach(queue, List.of(shortLived)), lease),
+                            () -> List.of(nackLeased(queue, NackType.RETRY), lease));
                 }
                 default -> { // a dead-letter queue gets a limit after a move was prepared, and is then redriven
                     String holder = "q" + (1 + random.nextInt(MAX_QUEUES));
                     var options = new ConfigureOptions(
                             ConfigureOptions.Precondition.NONE, holder, Map.of(), Set.of(), time());
-                    Command unlimited = new Command.Configure(holder, 0, 0);
+                    Command unlimited = new Configure(holder, 0, 0);
                     yield List.of(
-                            () -> List.of(unlimited, new Command.Configure(queue, Map.of(), options)),
+                            () -> List.of(unlimited, new Configure(queue, Map.of(), options)),
                             deliver,
                             reject,
-                            () -> List.of(new Command.Configure(holder, random.nextInt(3), 0), move(queue), unlimited),
+                            () -> List.of(new Configure(holder, random.nextInt(3), 0), move(queue), unlimited),
                             () -> List.of(startRedrive(queue)),
                             () -> List.of(redriveCommand(queue)));
                 }
             };
         }
 
-        private Command nackLeased(String name, DeliveryCommand.NackType type) {
-            List<DeliveryCommand.Delivery> all = leased(name).stream()
-                    .map(message -> new DeliveryCommand.Delivery(message.id, message.entry))
+        private Command nackLeased(String name, NackType type) {
+            List<Delivery> all = leased(name).stream()
+                    .map(message -> new Delivery(message.id, message.entry))
                     .toList();
-            return all.isEmpty() ? nack(name) : new DeliveryCommand.Nack(name, uid(name), all, type, 0, message());
+            return all.isEmpty() ? nack(name) : new Nack(name, uid(name), all, type, 0, message());
         }
 
         private List<ReferenceModel.Message> leased(String name) {
-            ReferenceModel.ModelQueue queue = model.queues.get(name);
+            ModelQueue queue = model.queues.get(name);
             return queue == null ? List.of() : queue.in(each -> each == StoredState.LEASED);
         }
 
         private static boolean hasRetryId(Command command) {
-            return command.unwrap() instanceof SendingCommand.SendEach send
+            return command.unwrap() instanceof SendEach send
                     && send.mode() != null
                     && send.mode().retryId() != null;
         }
@@ -711,36 +719,31 @@ class StateModelTest {
             return switch (random.nextInt(50)) {
                 case 0 -> new Command.DeleteQueue(queue);
                 case 1 -> new Command.Purge(queue);
-                case 2 -> new Command.Configure(queue, limit(9), limit(60));
+                case 2 -> new Configure(queue, limit(9), limit(60));
                 case 3 ->
-                    new Command.Configure(
-                            queue, Map.of(Setting.PAUSED, random.nextInt(4) / 3L, Setting.MAX_DELIVERIES, (long)
-                                    random.nextInt(4)));
+                    new Configure(queue, Map.of(Setting.PAUSED, random.nextInt(4) / 3L, Setting.MAX_DELIVERIES, (long)
+                            random.nextInt(4)));
                 case 40 ->
-                    new Command.Configure(
+                    new Configure(
                             queue,
-                            Map.of(
-                                    Setting.DELAY,
-                                    random.nextInt(4) / 3 * 300L,
-                                    Setting.TIME_TO_LIVE,
-                                    random.nextInt(4) / 3 * (200L + random.nextInt(3) * 200L),
-                                    Setting.KEEP_EXPIRED,
-                                    (long) random.nextInt(2),
-                                    Setting.DEDUPLICATION_WINDOW,
-                                    random.nextInt(2_000) + 1L));
+                            Map.ofEntries(
+                                    entry(Setting.DELAY, random.nextInt(4) / 3 * 300L),
+                                    entry(
+                                            Setting.TIME_TO_LIVE,
+                                            random.nextInt(4) / 3 * (200L + random.nextInt(3) * 200L)),
+                                    entry(Setting.KEEP_EXPIRED, (long) random.nextInt(2)),
+                                    entry(Setting.DEDUPLICATION_WINDOW, random.nextInt(2_000) + 1L)));
                 case 41, 42, 43, 44, 45, 46 -> sendEach(queue);
                 case 47, 48 ->
-                    new SendingCommand.AckAndSend(
+                    new AckAndSend(
                             queue,
                             uid(queue),
-                            deliveries(queue).get(0),
-                            List.of(
-                                    new SendingCommand.TargetedSend("q" + random.nextInt(MAX_QUEUES + 1), timed()),
-                                    new SendingCommand.TargetedSend("q" + random.nextInt(MAX_QUEUES + 1), timed())));
+                            delivery(queue),
+                            several(2, () -> new TargetedSend("q" + random.nextInt(MAX_QUEUES + 1), timed())));
                 case 4, 5, 6, 7 -> new Command.Take(queue, 1 + random.nextInt(4), random.nextInt(3) * 10L);
                 case 8, 9, 10, 11 -> putBack(queue);
                 case 12, 13, 14, 15, 16, 17 ->
-                    new DeliveryCommand.Lease(
+                    new Lease(
                             queue,
                             1 + random.nextInt(4),
                             random.nextInt(3) * 10L,
@@ -773,31 +776,24 @@ class StateModelTest {
         private Command outcomeCommand(String queue) {
             return switch (random.nextInt(27)) {
                 case 0, 1, 2 ->
-                    new Command.Configure(
+                    new Configure(
                             queue,
-                            Map.of(
-                                    Setting.KEEP_OUTCOMES,
-                                    List.of(0L, 300L, 2_000L, 3_600_000L, 3_600_000L)
-                                            .get(random.nextInt(5))));
+                            Map.of(Setting.KEEP_OUTCOMES, anyOf(List.of(0L, 300L, 2_000L, 3_600_000L, 3_600_000L))));
                 case 3 -> new LimitOutcomes(queue, random.nextInt(5) == 0 ? 1 + random.nextInt(200) : 1 << 20);
                 case 4, 5, 6 -> new Command.SendAll(queue, List.of(message(), message(), message()));
-                case 7, 8, 9, 10 -> new DeliveryCommand.Lease(queue, 4, 0, 1_000, 7, null, true, 0);
+                case 7, 8, 9, 10 -> new Lease(queue, 4, 0, 1_000, 7, null, true, 0);
                 case 11, 12 -> nack(queue);
                 case 13 -> move(queue);
                 case 14, 15 -> redrive(queue);
                 case 16, 17 -> rewriteOutcome(queue);
                 case 18 -> withResults(new DeliveryCommand.SettleAnyDelivery(queue, uid(queue), deliveries(queue), -1));
                 case 19, 20 ->
-                    withResults(new SendingCommand.AckAndSend(
-                            queue, uid(queue), deliveries(queue).get(0), targetedJobs(anyQueue())));
+                    withResults(new AckAndSend(queue, uid(queue), delivery(queue), targetedJobs(anyQueue())));
                 case 21 -> AckWithResults.ofUnprocessed(new DeliveryCommand.Ack(queue, uid(queue), deliveries(queue)));
                 case 22, 23 -> {
-                    List<SendingCommand.TargetedSend> sends = targetedJobs(anyQueue());
-                    yield AckWithResults.ofUnprocessed(new SendingCommand.AckAndSend(
-                            queue,
-                            uid(queue),
-                            deliveries(queue).get(0),
-                            random.nextInt(4) == 0 ? sends : sends.subList(0, 1)));
+                    List<TargetedSend> sends = targetedJobs(anyQueue());
+                    yield AckWithResults.ofUnprocessed(new AckAndSend(
+                            queue, uid(queue), delivery(queue), random.nextInt(4) == 0 ? sends : sends.subList(0, 1)));
                 }
                 default -> withResults(new DeliveryCommand.Ack(queue, uid(queue), deliveries(queue)));
             };
@@ -807,7 +803,7 @@ class StateModelTest {
             return switch (random.nextInt(14)) {
                 case 0, 1 -> sendBacklog(queue);
                 case 2, 3, 4 ->
-                    new DeliveryCommand.Lease(
+                    new Lease(
                             queue,
                             4,
                             random.nextInt(2) * 12L,
@@ -824,7 +820,7 @@ class StateModelTest {
                             queue,
                             random.nextBoolean()
                                     ? anyId(queue)
-                                    : deliveries(queue).get(0).id());
+                                    : delivery(queue).id());
                 case 8 -> new DeliveryCommand.Extend(queue, uid(queue), deliveries(queue), 500);
                 // The model does not know which acks have a record, or the order of the sends of one millisecond.
                 case 9 ->
@@ -833,8 +829,7 @@ class StateModelTest {
                         case 1 -> new MergeBuckets(queue, Backlog.MAX_BUCKETS); // the model has exact sizes
                         default -> rewrite(queue);
                     };
-                default ->
-                    new StoreProgress(queue, uid(queue), deliveries(queue).get(0), plain());
+                default -> new StoreProgress(queue, uid(queue), delivery(queue), plain());
             };
         }
 
@@ -845,18 +840,13 @@ class StateModelTest {
                     .boxed()
                     .toList();
             int results = random.nextInt(8) == 0 ? 0 : positions.size();
-            return new AckWithResults(
-                    ack,
-                    positions,
-                    Stream.generate(this::message).limit(results).toList());
+            return new AckWithResults(ack, positions, several(results, this::message));
         }
 
         private Command rewriteOutcome(String name) {
-            ReferenceModel.ModelQueue queue = model.queues.get(name);
+            ModelQueue queue = model.queues.get(name);
             List<Rewritten> all = queue == null ? List.of() : queue.outcomes.bodies();
-            return all.isEmpty()
-                    ? rewrite(name)
-                    : new Rewrite(name, queue.uid, List.of(all.get(random.nextInt(all.size()))));
+            return all.isEmpty() ? rewrite(name) : new Rewrite(name, queue.uid, List.of(anyOf(all)));
         }
 
         /** Mostly q0 is the topic. Its subscribers change, fill up and drain. */
@@ -866,9 +856,9 @@ class StateModelTest {
             return switch (random.nextInt(20)) {
                 case 0, 1, 2 -> subscribe(topic);
                 case 3 -> new Unsubscribe(topic, subscriber);
-                case 4 -> new Command.Configure(subscriber, limit(6), limit(40));
+                case 4 -> new Configure(subscriber, limit(6), limit(40));
                 case 5 ->
-                    new Command.Configure(
+                    new Configure(
                             any,
                             Map.of(),
                             new ConfigureOptions(ConfigureOptions.Precondition.EXISTS, "", Map.of(), Set.of(), time()));
@@ -876,8 +866,7 @@ class StateModelTest {
                 case 10, 11 -> new Command.SendAll(topic, List.of(message(), message()));
                 case 12, 13 -> new SendingCommand.SendMany(topic, targetedJobs(topic));
                 case 14 -> new Command.Purge(subscriber);
-                case 15 ->
-                    new Command.Configure(subscriber, Map.of(Setting.TENANT_MAX_MESSAGES, (long) random.nextInt(3)));
+                case 15 -> new Configure(subscriber, Map.of(Setting.TENANT_MAX_MESSAGES, (long) random.nextInt(3)));
                 default -> new Command.Take(subscriber, 9, 0, true);
             };
         }
@@ -895,9 +884,7 @@ class StateModelTest {
                     .distinct()
                     .limit(1 + random.nextInt(2))
                     .map(name -> Subscriptions.subscriber(
-                            name,
-                            random.nextBoolean(),
-                            filters.get(random.nextInt(filters.size())).toArray(String[]::new)))
+                            name, random.nextBoolean(), anyOf(filters).toArray(String[]::new)))
                     .toList();
             return new Subscribe(topic, subscribers, random.nextInt(3) > 0, time());
         }
@@ -905,20 +892,13 @@ class StateModelTest {
         /** Keeps a backlog of several tenants moving, and changes their limits. */
         private Command tenantCommand(String queue) {
             return switch (random.nextInt(20)) {
-                case 0 -> new Command.Configure(queue, Map.of(Setting.TENANT_MAX_LEASED, (long) random.nextInt(4)));
-                case 1, 2 ->
-                    new Command.Configure(
-                            queue,
-                            Map.of(
-                                    Setting.TENANT_RATE_MESSAGES,
-                                    random.nextInt(3) * 3L,
-                                    Setting.TENANT_RATE_PERIOD,
-                                    1_000L - 700L * random.nextInt(2)));
-                case 3 -> new Command.Configure(queue, Map.of(Setting.TENANT_MAX_MESSAGES, random.nextInt(3) * 4L));
+                case 0 -> new Configure(queue, Map.of(Setting.TENANT_MAX_LEASED, (long) random.nextInt(4)));
+                case 1, 2 -> new Configure(queue, rate(Setting.TENANT_RATE_MESSAGES, 3, Setting.TENANT_RATE_PERIOD));
+                case 3 -> new Configure(queue, Map.of(Setting.TENANT_MAX_MESSAGES, random.nextInt(3) * 4L));
                 case 4 -> purgeTenant(queue);
                 case 5, 6, 7, 8, 9 -> sendBacklog(queue);
                 case 10, 11, 12, 13 ->
-                    new DeliveryCommand.Lease(
+                    new Lease(
                             queue,
                             1 + random.nextInt(9),
                             0,
@@ -953,12 +933,11 @@ class StateModelTest {
         private Command sendBacklog(String queue) {
             Map<String, String> headers = withTenant(
                     random.nextBoolean() ? Map.of() : Map.of(ReservedHeaders.GROUP, "g" + random.nextInt(5)));
-            return new SendingCommand.SendEach(
+            return new SendEach(
                     queue,
-                    Stream.generate(() ->
-                                    new SendingCommand.OutgoingMessage(message().withHeaders(headers), -1, -1))
-                            .limit(2 + random.nextInt(3))
-                            .toList());
+                    several(
+                            2 + random.nextInt(3),
+                            () -> new OutgoingMessage(message().withHeaders(headers), -1, -1)));
         }
 
         /** Adds one of three tenants, or none. The basic commands need runs of untracked messages, which have none. */
@@ -976,29 +955,25 @@ class StateModelTest {
             long maxBytes = random.nextInt(3) * 6L;
             return switch (random.nextInt(24)) {
                 case 0, 1, 2, 3 ->
-                    new SendingCommand.SendEach(
+                    new SendEach(
                             queue,
-                            Stream.generate(this::job)
-                                    .limit(1 + random.nextInt(3))
-                                    .toList(),
+                            several(1 + random.nextInt(3), this::job),
                             new SendingCommand.SendMode(random.nextInt(4) == 0, random.nextBoolean(), null));
                 case 4 ->
-                    new SendingCommand.SendEach(
+                    new SendEach(
                             queue,
                             List.of(timed()),
                             new SendingCommand.SendMode(random.nextBoolean(), true, "r" + random.nextInt(3)));
                 case 5, 6 -> new SendingCommand.SendMany(queue, targetedJobs(queue));
-                case 7 ->
-                    new SendingCommand.AckAndSend(
-                            queue, uid(queue), deliveries(queue).get(0), targetedJobs(queue));
+                case 7 -> new AckAndSend(queue, uid(queue), delivery(queue), targetedJobs(queue));
                 case 8 -> new SendingCommand.Cancel(queue, "n" + random.nextInt(2));
                 case 9, 10 -> new Command.Take(queue, max, maxBytes, true);
                 case 11, 12, 13, 14 ->
-                    new DeliveryCommand.Lease(
+                    new Lease(
                             queue,
                             max,
                             maxBytes,
-                            random.nextInt(4) == 0 ? DeliveryCommand.Lease.INSTANT : 1_000,
+                            random.nextInt(4) == 0 ? Lease.INSTANT : 1_000,
                             7,
                             null,
                             true,
@@ -1018,7 +993,7 @@ class StateModelTest {
             };
         }
 
-        private Command setLease(String queue, List<DeliveryCommand.Delivery> deliveries, long millis) {
+        private Command setLease(String queue, List<Delivery> deliveries, long millis) {
             if (index % 7 == 0) {
                 return new DeliveryCommand.AckLeased(queue, uid(queue), deliveries);
             }
@@ -1028,13 +1003,13 @@ class StateModelTest {
                             queue, uid(queue), deliveries, index % 3 == 1 ? millis : -1);
         }
 
-        private List<SendingCommand.TargetedSend> targetedJobs(String first) {
+        private List<TargetedSend> targetedJobs(String first) {
             return IntStream.range(0, 1 + random.nextInt(3))
-                    .mapToObj(i -> new SendingCommand.TargetedSend(i == 0 ? first : anyQueue(), job()))
+                    .mapToObj(i -> new TargetedSend(i == 0 ? first : anyQueue(), job()))
                     .toList();
         }
 
-        private SendingCommand.OutgoingMessage job() {
+        private OutgoingMessage job() {
             int priority = Math.max(0, random.nextInt(5) * 3 - 3);
             Scheduling.OnName onName = Scheduling.OnName.values()[random.nextInt(3)];
             Map<String, String> headers = withTenant(Map.of());
@@ -1047,7 +1022,7 @@ class StateModelTest {
                 headers.put(ReservedHeaders.NAME, "n" + random.nextInt(2));
             }
             String key = random.nextInt(6) == 0 ? "j" + priority + onName : null;
-            return new SendingCommand.OutgoingMessage(
+            return new OutgoingMessage(
                     new MessageBody(
                             new byte[key == null ? random.nextInt(9) : 1],
                             "text/plain",
@@ -1062,12 +1037,7 @@ class StateModelTest {
         private Command configureJobs(String queue) {
             Map<Setting, Long> settings = switch (random.nextInt(8)) {
                 case 0, 1 -> Map.of(Setting.MAX_LEASED, (long) random.nextInt(5));
-                case 2, 3 ->
-                    Map.of(
-                            Setting.RATE_MESSAGES,
-                            random.nextInt(3) * 7L,
-                            Setting.RATE_PERIOD,
-                            1_000L - 700L * random.nextInt(2));
+                case 2, 3 -> rate(Setting.RATE_MESSAGES, 7, Setting.RATE_PERIOD);
                 case 4 -> Map.of(Setting.MAX_MESSAGE_BYTES, random.nextInt(2) * 7L);
                 case 5 -> Map.of(Setting.FIFO, (long) random.nextInt(2), Setting.DELAY, random.nextInt(2) * 100L);
                 case 6 -> Map.of(Setting.MAX_MESSAGES, random.nextInt(3) * 4L);
@@ -1077,7 +1047,7 @@ class StateModelTest {
             Map<String, String> labels = IntStream.range(0, random.nextInt(10) == 0 ? 40 : random.nextInt(2))
                     .boxed()
                     .collect(Collectors.toMap(i -> prefix + i, i -> "v" + index % 2));
-            return new Command.Configure(
+            return new Configure(
                     queue,
                     settings,
                     new ConfigureOptions(
@@ -1165,10 +1135,10 @@ class StateModelTest {
         }
 
         /** Returns a message that usually has the queue's default delay and TTL. */
-        private SendingCommand.OutgoingMessage timed() {
+        private OutgoingMessage timed() {
             MessageBody message = plain();
             boolean hasOwnTimes = message.sentAtMillis() < 2;
-            return new SendingCommand.OutgoingMessage(message, hasOwnTimes ? 300 : -1, hasOwnTimes ? 600 : -1);
+            return new OutgoingMessage(message, hasOwnTimes ? 300 : -1, hasOwnTimes ? 600 : -1);
         }
 
         /** Has few distinct contents, so that a retry often matches the original. */
@@ -1177,7 +1147,7 @@ class StateModelTest {
         }
 
         private Command sendEach(String queue) {
-            List<SendingCommand.OutgoingMessage> sendings = new ArrayList<>();
+            List<OutgoingMessage> sendings = new ArrayList<>();
             for (int i = 0; i <= random.nextInt(3); i++) {
                 int key = random.nextInt(12);
                 boolean grouped = random.nextBoolean();
@@ -1187,91 +1157,92 @@ class StateModelTest {
                         withTenant(grouped ? Map.of(ReservedHeaders.GROUP, "g" + key % 3) : Map.of()),
                         random.nextInt(100_000),
                         key < 6 ? "k" + key + grouped : null);
-                sendings.add(new SendingCommand.OutgoingMessage(
+                sendings.add(new OutgoingMessage(
                         message,
                         grouped ? random.nextInt(2) - 1 : Math.max(-1, random.nextInt(4) * 200L - 1),
                         Math.max(-1, random.nextInt(5) * 300L - 300)));
             }
-            return new SendingCommand.SendEach(queue, sendings);
+            return new SendEach(queue, sendings);
         }
 
         private long uid(String name) {
-            ReferenceModel.ModelQueue queue = model.queues.get(name);
+            ModelQueue queue = model.queues.get(name);
             return queue == null || random.nextInt(20) == 0 ? 1 + random.nextInt(9) : queue.uid;
         }
 
         private long anyDeadId(String name) {
-            ReferenceModel.ModelQueue queue = model.queues.get(name);
+            ModelQueue queue = model.queues.get(name);
             List<ReferenceModel.Message> dead = queue == null ? List.of() : queue.in(StoredState::isDead);
-            return dead.isEmpty() ? anyId(name) : dead.get(random.nextInt(dead.size())).id;
+            return dead.isEmpty() ? anyId(name) : anyOf(dead).id;
         }
 
         private long anyId(String name) {
-            ReferenceModel.ModelQueue queue = model.queues.get(name);
+            ModelQueue queue = model.queues.get(name);
             List<Long> ids = queue == null ? List.of() : List.copyOf(queue.messages.keySet());
-            return ids.isEmpty() || random.nextInt(5) == 0
-                    ? 1 + random.nextInt(300)
-                    : ids.get(random.nextInt(ids.size()));
+            return ids.isEmpty() || random.nextInt(5) == 0 ? 1 + random.nextInt(300) : anyOf(ids);
         }
 
         /**
          * Returns past deliveries, some of them long finished, but none acknowledged over 20 minutes ago, which may
          * have been evicted.
          */
-        private List<DeliveryCommand.Delivery> deliveries(String name) {
-            ReferenceModel.ModelQueue queue = model.queues.get(name);
+        private List<Delivery> deliveries(String name) {
+            ModelQueue queue = model.queues.get(name);
             long next = time() + 30; // an upper bound on the time of the next batch
-            List<DeliveryCommand.Delivery> all = queue == null
+            List<Delivery> all = queue == null
                     ? List.of()
                     : deliveriesByQueue.getOrDefault(queue.uid, List.of()).stream()
                             .filter(delivery -> !model.ackedBefore(queue, delivery, next - 1_200_000))
                             .toList();
-            List<DeliveryCommand.Delivery> chosen = new ArrayList<>();
+            List<Delivery> chosen = new ArrayList<>();
             for (int i = 0; i < 1 + random.nextInt(3) && !all.isEmpty(); i++) {
                 chosen.add(all.get(Math.max(0, all.size() - 1 - random.nextInt(12))));
             }
-            return chosen.isEmpty() ? List.of(new DeliveryCommand.Delivery(NEVER_SENT, 1)) : chosen;
+            return chosen.isEmpty() ? List.of(new Delivery(NEVER_SENT, 1)) : chosen;
+        }
+
+        private Delivery delivery(String queue) {
+            return deliveries(queue).get(0);
         }
 
         private Command nack(String queue) {
-            return new DeliveryCommand.Nack(
+            return new Nack(
                     queue,
                     uid(queue),
                     deliveries(queue),
-                    DeliveryCommand.NackType.values()[random.nextInt(3)],
+                    NackType.values()[random.nextInt(3)],
                     random.nextInt(3) * 500L,
                     random.nextBoolean() ? message() : null);
         }
 
         private Command rewrite(String name) {
-            ReferenceModel.ModelQueue queue = model.queues.get(name);
+            ModelQueue queue = model.queues.get(name);
             ReferenceModel.Message message = queue == null ? null : queue.messages.get(anyId(name));
             if (message == null) {
                 return new DeliveryCommand.PassTime(name);
             }
+            Rewritten copy;
             if (message.progress != null && random.nextBoolean()) {
-                return new Rewrite(
-                        name,
-                        queue.uid,
-                        List.of(new Rewritten(message.id, queue.secondaryUid, message.progressBody, message.progress)));
+                copy = new Rewritten(message.id, queue.secondaryUid, message.progressBody, message.progress);
+            } else if (message.error != null && random.nextBoolean()) {
+                copy = new Rewritten(message.id, queue.secondaryUid, message.errorBody, message.error);
+            } else {
+                copy = new Rewritten(message.id, message.bodyQueue, message.body, message.content);
             }
-            boolean ofError = message.error != null && random.nextBoolean();
-            return new Rewrite(
-                    name,
-                    queue.uid,
-                    List.of(
-                            ofError
-                                    ? new Rewritten(message.id, queue.secondaryUid, message.errorBody, message.error)
-                                    : new Rewritten(message.id, message.bodyQueue, message.body, message.content)));
+            return new Rewrite(name, queue.uid, List.of(copy));
         }
 
         private Long limit(long step) {
             return random.nextInt(4) == 0 ? null : Long.valueOf(random.nextInt(3) * step);
         }
 
+        private Map<Setting, Long> rate(Setting messages, long step, Setting period) {
+            return Map.of(messages, random.nextInt(3) * step, period, 1_000L - 700L * random.nextInt(2));
+        }
+
         /** Mostly returns taken messages, but sometimes an id not yet sent, or uses the uid of another queue. */
         private Command putBack(String name) {
-            ReferenceModel.ModelQueue queue = model.queues.get(name);
+            ModelQueue queue = model.queues.get(name);
             TreeMap<Long, MessageBody> back = new TreeMap<>();
             if (queue != null) {
                 queue.returnable.forEach((id, message) -> {
@@ -1284,12 +1255,7 @@ class StateModelTest {
                 back.put(NEVER_SENT, message());
             }
             long uid = queue == null || random.nextInt(8) == 0 ? 1 + random.nextInt(9) : queue.uid;
-            return new Command.PutBack(
-                    name,
-                    uid,
-                    back.entrySet().stream()
-                            .map(item -> new Command.Returned(item.getKey(), item.getValue()))
-                            .toList());
+            return TestCommands.putBack(name, uid, back);
         }
 
         private MessageBody message() {

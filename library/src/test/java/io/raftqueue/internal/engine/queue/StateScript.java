@@ -2,7 +2,6 @@ package io.raftqueue.internal.engine.queue;
 
 import io.raftqueue.internal.base.text.ErrorPattern;
 import io.raftqueue.internal.base.text.FilterText;
-import io.raftqueue.internal.base.text.HeaderFilter;
 import io.raftqueue.internal.base.text.ReservedHeaders;
 import io.raftqueue.internal.model.command.AckWithResults;
 import io.raftqueue.internal.model.command.CancelMessage;
@@ -14,6 +13,10 @@ import io.raftqueue.internal.model.command.CommandCodec;
 import io.raftqueue.internal.model.command.ConfigureOptions;
 import io.raftqueue.internal.model.command.ConfigureOptions.Precondition;
 import io.raftqueue.internal.model.command.DeliveryCommand;
+import io.raftqueue.internal.model.command.DeliveryCommand.Delivery;
+import io.raftqueue.internal.model.command.DeliveryCommand.Lease;
+import io.raftqueue.internal.model.command.DeliveryCommand.Nack;
+import io.raftqueue.internal.model.command.DeliveryCommand.NackType;
 import io.raftqueue.internal.model.command.DeliveryCommand.Pipelining;
 import io.raftqueue.internal.model.command.EncodedBatches;
 import io.raftqueue.internal.model.command.ExtendExpiry;
@@ -34,10 +37,15 @@ import io.raftqueue.internal.model.command.Rewritten;
 import io.raftqueue.internal.model.command.Scheduling;
 import io.raftqueue.internal.model.command.Selection;
 import io.raftqueue.internal.model.command.SendingCommand;
+import io.raftqueue.internal.model.command.SendingCommand.AckAndSend;
+import io.raftqueue.internal.model.command.SendingCommand.OutgoingMessage;
+import io.raftqueue.internal.model.command.SendingCommand.SendEach;
+import io.raftqueue.internal.model.command.SendingCommand.TargetedSend;
 import io.raftqueue.internal.model.command.Setting;
 import io.raftqueue.internal.model.command.ShortenDelays;
 import io.raftqueue.internal.model.command.StartRedrive;
 import io.raftqueue.internal.model.command.StoreProgress;
+import io.raftqueue.internal.model.command.StoredMessage;
 import io.raftqueue.internal.model.command.StoredOutcome;
 import io.raftqueue.internal.model.command.StoredState;
 import io.raftqueue.internal.model.command.Subscribe;
@@ -222,11 +230,7 @@ final class StateScript implements Changes {
     /** Parses QUEUE, optionally followed by /CONDITION for each condition, and by ? for dropWhenFull. */
     private static Subscriber subscriber(String word) {
         List<String> parts = List.of(word.replace("?", "").split("/"));
-        var filter = new HeaderFilter(parts.stream()
-                .skip(1)
-                .flatMap(condition -> FilterText.parse(condition).stream())
-                .toList());
-        return new Subscriber(parts.get(0), filter, word.endsWith("?"));
+        return new Subscriber(parts.get(0), FilterText.parseAll(parts.subList(1, parts.size())), word.endsWith("?"));
     }
 
     private String propose(List<String> commands) {
@@ -278,173 +282,159 @@ final class StateScript implements Changes {
     }
 
     private Command command(String line) {
-        String[] words = line.split(" +");
-        String queue = words[1];
-        return switch (words[0]) {
-            case "send" -> new Command.Send(queue, message(words[2]));
+        var words = new Words(List.of(line.split(" +")));
+        String queue = words.get(1);
+        return switch (words.get(0)) {
+            case "send" -> new Command.Send(queue, message(words.get(2)));
             case "sendall" ->
-                new Command.SendAll(
-                        queue, Arrays.stream(words).skip(2).map(this::message).toList());
-            case "take" ->
-                new Command.Take(
-                        queue,
-                        words.length > 2 ? Integer.parseInt(words[2]) : 1,
-                        words.length > 3 ? Long.parseLong(words[3]) : 0);
+                new Command.SendAll(queue, words.from(2).map(this::message).toList());
+            case "take" -> new Command.Take(queue, words.count(2, 1), words.number(3, 0));
             case "back" ->
                 new Command.PutBack(
                         queue,
-                        Long.parseLong(words[2].substring(1)),
-                        Arrays.stream(words).skip(3).map(this::returned).toList());
+                        Long.parseLong(words.get(2).substring(1)),
+                        words.from(3).map(this::returned).toList());
             case "purge" -> new Command.Purge(queue);
-            case "purgetenant" ->
-                new PurgeTenant(queue, words[2], Long.parseLong(words[3]), Integer.parseInt(words[4]));
+            case "purgetenant" -> new PurgeTenant(queue, words.get(2), words.number(3), words.count(4));
             case "subscribe", "convert" ->
                 new Subscribe(
                         queue,
-                        Arrays.stream(words)
-                                .skip(2)
-                                .map(StateScript::subscriber)
-                                .toList(),
-                        words[0].equals("convert"),
+                        words.from(2).map(StateScript::subscriber).toList(),
+                        words.get(0).equals("convert"),
                         senderTime());
-            case "unsubscribe" -> new Unsubscribe(queue, words[2]);
-            case "configure" -> new Command.Configure(queue, limit(words[2]), limit(words[3]));
+            case "unsubscribe" -> new Unsubscribe(queue, words.get(2));
+            case "configure" -> new Command.Configure(queue, limit(words.get(2)), limit(words.get(3)));
             case "delete" -> new Command.DeleteQueue(queue);
             case "set" -> new Command.Configure(queue, settings(words));
             case "lease" ->
-                new DeliveryCommand.Lease(
-                        queue,
-                        words.length > 2 ? Integer.parseInt(words[2]) : 1,
-                        0,
-                        words.length > 3 ? 1_000 * Long.parseLong(words[3]) : 0,
-                        7,
-                        words.length > 4 ? words[4] : null);
-            case "work" ->
-                new DeliveryCommand.Lease(
-                        queue, Integer.parseInt(words[2]), 0, 0, 7, null, true, 0, true, Pipelining.NONE);
-            case "runs" ->
-                new DeliveryCommand.Lease(
-                        queue,
-                        Integer.parseInt(words[2]),
-                        0,
-                        0,
-                        7,
-                        null,
-                        true,
-                        0,
-                        false,
-                        new Pipelining(Integer.parseInt(words[3]), words.length > 4));
-            case "takeruns" ->
-                new Command.Take(
-                        queue, Integer.parseInt(words[2]), words.length > 3 ? Long.parseLong(words[3]) : 0, true);
-            case "receive" -> receive(queue, Integer.parseInt(words[2]), Long.parseLong(words[3]));
+                new Lease(queue, words.count(2, 1), 0, words.millis(3, 0), 7, words.has(4) ? words.get(4) : null);
+            case "work" -> new Lease(queue, words.count(2), 0, 0, 7, null, true, 0, true, Pipelining.NONE);
+            case "runs" -> {
+                var pipelining = new Pipelining(words.count(3), words.has(4));
+                yield new Lease(queue, words.count(2), 0, 0, 7, null, true, 0, false, pipelining);
+            }
+            case "takeruns" -> new Command.Take(queue, words.count(2), words.number(3, 0), true);
+            case "receive" -> receive(queue, words.count(2), words.number(3));
             case "setlease" ->
-                new DeliveryCommand.Extend(
-                        queue, uid(queue), deliveries(words[2]), 1_000 * Long.parseLong(words[3]), true);
+                new DeliveryCommand.Extend(queue, uid(queue), deliveries(words.get(2)), words.millis(3), true);
             case "submit" -> submit(words);
             case "many" -> new SendingCommand.SendMany(queue.split("=")[0], targeted(words, 1));
-            case "cancel" -> new SendingCommand.Cancel(queue, words[2]);
+            case "cancel" -> new SendingCommand.Cancel(queue, words.get(2));
             case "change" -> change(words, Precondition.NONE);
             case "create" -> change(words, Precondition.ABSENT);
             case "update" -> change(words, Precondition.EXISTS);
-            case "cancelid" -> new CancelMessage(queue, Long.parseLong(words[2]));
+            case "cancelid" -> new CancelMessage(queue, words.number(2));
             case "progress" ->
-                new StoreProgress(queue, uid(queue), deliveries(words[2]).get(0), message(words[3]));
+                new StoreProgress(queue, uid(queue), deliveries(words.get(2)).get(0), message(words.get(3)));
             case "move" -> preparedMove;
-            case "ack" -> new DeliveryCommand.Ack(queue, uid(queue), deliveries(words[2]));
-            case "nack" -> nack(words, DeliveryCommand.NackType.RETRY);
-            case "release" -> nack(words, DeliveryCommand.NackType.RELEASE);
-            case "reject" -> nack(words, DeliveryCommand.NackType.REJECT);
+            case "ack" -> new DeliveryCommand.Ack(queue, uid(queue), deliveries(words.get(2)));
+            case "nack" -> nack(words, NackType.RETRY);
+            case "release" -> nack(words, NackType.RELEASE);
+            case "reject" -> nack(words, NackType.REJECT);
             case "extend" ->
-                new DeliveryCommand.Extend(
-                        queue,
-                        uid(queue),
-                        deliveries(words[2]),
-                        words.length > 3 ? 1_000 * Long.parseLong(words[3]) : -1);
+                new DeliveryCommand.Extend(queue, uid(queue), deliveries(words.get(2)), words.millis(3, -1));
             case "requeue" ->
-                words.length > 2
-                        ? new DeliveryCommand.Requeue(queue, Long.parseLong(words[2]), 1)
+                words.has(2)
+                        ? new DeliveryCommand.Requeue(queue, words.number(2), 1)
                         : new DeliveryCommand.Requeue(queue, 0, 1_000);
             case "edit" ->
                 new DeliveryCommand.RequeueEdited(
-                        queue, Long.parseLong(words[2]), sending(words[3]).message());
+                        queue, words.number(2), sending(words.get(3)).message());
             case "start" -> startRedrive(words);
             case "step" -> preparedStep;
-            case "stop" -> new CancelRedrive(queue, Long.parseLong(words[2]));
+            case "stop" -> new CancelRedrive(queue, words.number(2));
             case "redrive" -> redrive(words, false);
             case "redrivedead" -> redrive(words, true);
-            case "ready" -> new DeliveryCommand.MakeReady(queue, Long.parseLong(words[2]));
-            case "remove" -> new DeliveryCommand.Delete(queue, Long.parseLong(words[2]));
-            case "removedead" -> new DeliveryCommand.Delete(queue, Long.parseLong(words[2]), true);
+            case "ready" -> new DeliveryCommand.MakeReady(queue, words.number(2));
+            case "remove" -> new DeliveryCommand.Delete(queue, words.number(2));
+            case "removedead" -> new DeliveryCommand.Delete(queue, words.number(2), true);
             case "purgedead" -> new DeliveryCommand.PurgeDead(queue);
-            case "shorten" ->
-                new ShortenDelays(
-                        queue, 1_000 * Long.parseLong(words[2]), 0, Long.parseLong(words[3]), Long.parseLong(words[4]));
-            case "ackleased" -> new DeliveryCommand.AckLeased(queue, uid(queue), deliveries(words[2]));
+            case "shorten" -> new ShortenDelays(queue, words.millis(2), 0, words.number(3), words.number(4));
+            case "ackleased" -> new DeliveryCommand.AckLeased(queue, uid(queue), deliveries(words.get(2)));
             case "settleany" ->
-                new DeliveryCommand.SettleAnyDelivery(
-                        queue,
-                        uid(queue),
-                        deliveries(words[2]),
-                        words.length > 3 ? 1_000 * Long.parseLong(words[3]) : -1);
-            case "prolong" ->
-                new ExtendExpiry(
-                        queue,
-                        1_000 * Long.parseLong(words[2]),
-                        1_000 * Long.parseLong(words[3]),
-                        Long.parseLong(words[4]));
+                new DeliveryCommand.SettleAnyDelivery(queue, uid(queue), deliveries(words.get(2)), words.millis(3, -1));
+            case "prolong" -> new ExtendExpiry(queue, words.millis(2), words.millis(3), words.number(4));
             case "pass" -> new DeliveryCommand.PassTime(queue);
-            case "results" -> withResults(List.of(words[1].split(",")), command(line.split(" +", 3)[2]));
-            case "forget" -> new ForgetRecords(queue, Integer.parseInt(words[2]), Integer.parseInt(words[3]));
-            case "merge" -> new MergeBuckets(queue, Integer.parseInt(words[2]));
-            case "limit" -> new LimitOutcomes(queue, Long.parseLong(words[2]));
+            case "results" -> withResults(List.of(words.get(1).split(",")), command(line.split(" +", 3)[2]));
+            case "forget" -> new ForgetRecords(queue, words.count(2), words.count(3));
+            case "merge" -> new MergeBuckets(queue, words.count(2));
+            case "limit" -> new LimitOutcomes(queue, words.number(2));
             case "client" ->
-                new ClientCommand(
-                        Long.parseLong(words[1]),
-                        Long.parseLong(words[2]),
-                        Integer.parseInt(words[3]),
-                        command(line.split(" +", 5)[4]));
-            case "each" ->
-                new SendingCommand.SendEach(
-                        queue, Arrays.stream(words).skip(2).map(this::sending).toList());
+                new ClientCommand(words.number(1), words.number(2), words.count(3), command(line.split(" +", 5)[4]));
+            case "each" -> new SendEach(queue, words.from(2).map(this::sending).toList());
             case "finish" ->
-                new SendingCommand.AckAndSend(
-                        queue, uid(queue), deliveries(words[2]).get(0), targeted(words, 3));
+                new AckAndSend(queue, uid(queue), deliveries(words.get(2)).get(0), targeted(words, 3));
             default -> throw new IllegalArgumentException("no such command: " + line);
         };
     }
 
-    private List<SendingCommand.TargetedSend> targeted(String[] words, int from) {
-        return Arrays.stream(words)
-                .skip(from)
+    /** The words of a command. The methods that take a second argument return it if the line ends earlier. */
+    private record Words(List<String> all) {
+        String get(int at) {
+            return all.get(at);
+        }
+
+        boolean has(int at) {
+            return at < all.size();
+        }
+
+        Stream<String> from(int at) {
+            return all.stream().skip(at);
+        }
+
+        int count(int at) {
+            return Integer.parseInt(get(at));
+        }
+
+        int count(int at, int absent) {
+            return has(at) ? count(at) : absent;
+        }
+
+        long number(int at) {
+            return Long.parseLong(get(at));
+        }
+
+        long number(int at, long absent) {
+            return has(at) ? number(at) : absent;
+        }
+
+        /** Converts seconds. */
+        long millis(int at) {
+            return 1_000 * number(at);
+        }
+
+        long millis(int at, long absent) {
+            return has(at) ? millis(at) : absent;
+        }
+    }
+
+    private List<TargetedSend> targeted(Words words, int from) {
+        return words.from(from)
                 .map(word -> word.split("=", 2))
-                .map(parts -> new SendingCommand.TargetedSend(parts[0], sending(parts[1])))
+                .map(parts -> new TargetedSend(parts[0], sending(parts[1])))
                 .toList();
     }
 
-    private Command redrive(String[] words, boolean dead) {
-        String queue = words[1];
+    private Command redrive(Words words, boolean dead) {
+        String queue = words.get(1);
         List<Rewritten> messages = new ArrayList<>();
-        for (String word : List.of(words).subList(3, words.length)) {
+        for (String word : words.from(3).toList()) {
             String[] parts = word.split("/", 2);
             long id = Long.parseLong(parts[0]);
             messages.add(new Rewritten(id, uid(queue), id, sending(parts[1]).message()));
         }
-        return new Redrive(queue, uid(queue), dead, words[2], messages);
+        return new Redrive(queue, uid(queue), dead, words.get(2), messages);
     }
 
-    private Command startRedrive(String[] words) {
+    private Command startRedrive(Words words) {
         Map<String, String> options = new TreeMap<>();
-        Arrays.stream(words)
-                .skip(2)
-                .map(word -> word.split("="))
-                .forEach(parts -> options.put(parts[0], parts[parts.length - 1]));
+        words.from(2).map(word -> word.split("=")).forEach(parts -> options.put(parts[0], parts[parts.length - 1]));
         return new StartRedrive(
-                words[1],
+                words.get(1),
                 options.containsKey("own"),
                 options.get("in"),
                 !options.containsKey("to"),
-                List.of(options.getOrDefault("to", options.getOrDefault("origins", words[1]))
+                List.of(options.getOrDefault("to", options.getOrDefault("origins", words.get(1)))
                         .split(",")),
                 Stream.ofNullable(options.get("ids"))
                         .flatMap(ids -> Stream.of(ids.split(",")))
@@ -467,18 +457,18 @@ final class StateScript implements Changes {
     }
 
     private Command receive(String queue, int max, long seconds) {
-        long millis = seconds == 0 ? DeliveryCommand.Lease.INSTANT : 1_000 * seconds;
-        return new DeliveryCommand.Lease(queue, max, 0, millis, 7, null, true, senderTime());
+        long millis = seconds == 0 ? Lease.INSTANT : 1_000 * seconds;
+        return new Lease(queue, max, 0, millis, 7, null, true, senderTime());
     }
 
-    private Command submit(String[] words) {
-        List<String> all = List.of(words).subList(2, words.length);
+    private Command submit(Words words) {
+        List<String> all = words.from(2).toList();
         String retryId = all.stream()
                 .filter(word -> word.startsWith("-retry="))
                 .findFirst()
                 .orElse(null);
-        return new SendingCommand.SendEach(
-                words[1],
+        return new SendEach(
+                words.get(1),
                 all.stream()
                         .filter(word -> !word.startsWith("-"))
                         .map(this::sending)
@@ -486,12 +476,12 @@ final class StateScript implements Changes {
                 new SendingCommand.SendMode(all.contains("-existing"), all.contains("-first"), retryId));
     }
 
-    private Command change(String[] words, Precondition precondition) {
+    private Command change(Words words, Precondition precondition) {
         Map<Setting, Long> settings = new EnumMap<>(Setting.class);
         Map<String, String> putLabels = new TreeMap<>();
         Set<String> removeLabels = new TreeSet<>();
         String deadLetterQueue = null;
-        for (String word : List.of(words).subList(2, words.length)) {
+        for (String word : words.from(2).toList()) {
             String[] parts = word.split("=", -1);
             if (word.startsWith("+")) {
                 putLabels.put(parts[0].substring(1), parts[1]);
@@ -504,7 +494,7 @@ final class StateScript implements Changes {
             }
         }
         return new Command.Configure(
-                words[1],
+                words.get(1),
                 settings,
                 new ConfigureOptions(precondition, deadLetterQueue, putLabels, removeLabels, senderTime()));
     }
@@ -525,7 +515,7 @@ final class StateScript implements Changes {
     }
 
     /** Parses TEXT, optionally preceded by TENANT% and followed by =GROUP, :KEY, ~TTL, +DELAY, ^PRIORITY, @NAME or ?NAME, and &HEADER=VALUE. */
-    private SendingCommand.OutgoingMessage sending(String withHeaders) {
+    private OutgoingMessage sending(String withHeaders) {
         List<String> items = List.of(withHeaders.split("&"));
         String word = items.get(0);
         String tenant = word.contains("%") ? word.substring(0, word.indexOf('%')) : null;
@@ -542,7 +532,7 @@ final class StateScript implements Changes {
         Scheduling.OnName onName = parts.group(7) == null
                 ? Scheduling.OnName.UNNAMED
                 : parts.group(7).equals("@") ? Scheduling.OnName.REPLACE : Scheduling.OnName.KEEP;
-        return new SendingCommand.OutgoingMessage(
+        return new OutgoingMessage(
                 new MessageBody(plain.payload(), plain.contentType(), headers, plain.sentAtMillis(), parts.group(3)),
                 parts.group(5) == null ? -1 : 1_000 * Long.parseLong(parts.group(5)),
                 parts.group(4) == null ? -1 : 1_000 * Long.parseLong(parts.group(4)),
@@ -555,10 +545,10 @@ final class StateScript implements Changes {
     }
 
     /** Parses NAME=VALUE pairs. */
-    private static Map<Setting, Long> settings(String[] words) {
+    private static Map<Setting, Long> settings(Words words) {
         Map<Setting, Long> settings = new EnumMap<>(Setting.class);
-        for (int i = 2; i < words.length; i++) {
-            String[] parts = words[i].split("=");
+        for (String word : words.from(2).toList()) {
+            String[] parts = word.split("=");
             settings.put(Setting.valueOf(parts[0]), Long.valueOf(parts[1]));
         }
         return settings;
@@ -570,25 +560,25 @@ final class StateScript implements Changes {
     }
 
     /** Parses a comma-separated list of ID@BATCH. */
-    private static List<DeliveryCommand.Delivery> deliveries(String word) {
+    private static List<Delivery> deliveries(String word) {
         return Arrays.stream(word.split(","))
                 .map(item -> item.split("@"))
-                .map(parts -> new DeliveryCommand.Delivery(Long.parseLong(parts[0]), Long.parseLong(parts[1])))
+                .map(parts -> new Delivery(Long.parseLong(parts[0]), Long.parseLong(parts[1])))
                 .toList();
     }
 
     /**
      * @param words may end with the delay in seconds (- for the queue's setting) and the error text
      */
-    private Command nack(String[] words, DeliveryCommand.NackType ending) {
-        long delay = words.length < 4 || words[3].equals("-") ? -1 : 1_000 * Long.parseLong(words[3]);
-        return new DeliveryCommand.Nack(
-                words[1],
-                uid(words[1]),
-                deliveries(words[2]),
+    private Command nack(Words words, NackType ending) {
+        long delay = !words.has(3) || words.get(3).equals("-") ? -1 : words.millis(3);
+        return new Nack(
+                words.get(1),
+                uid(words.get(1)),
+                deliveries(words.get(2)),
                 ending,
                 delay,
-                words.length > 4 ? message(words[4]) : null);
+                words.has(4) ? message(words.get(4)) : null);
     }
 
     private static Long limit(String word) {
@@ -672,8 +662,12 @@ final class StateScript implements Changes {
         return id == 0 ? "" : " (" + id + " is leased)";
     }
 
+    private Stream<StoredMessage> stored(String queue) {
+        return state.messages(queue, EnumSet.allOf(StoredState.class), 0, 100).stream();
+    }
+
     private String headers(String queue) {
-        return orNone(state.messages(queue, EnumSet.allOf(StoredState.class), 0, 100).stream()
+        return orNone(stored(queue)
                 .map(message -> message.id() + " "
                         + bodies.get(bodyName(message.bodyQueue(), message.body()))
                                 .headers()));
@@ -700,20 +694,16 @@ final class StateScript implements Changes {
                     .formatted(
                             leased.firstId() + i, leased.entry(), payload(leased.bodyQueue(), leased.firstBody() + i)));
         }
+        Result.Checkpoint progress = leased.progress();
         return "leased " + String.join(" ", texts) + " for " + leased.leaseMillis() / 1_000 + " s, delivery "
                 + leased.deliveryCount() + (leased.expirations() > 0 ? ", " + leased.expirations() + " expired" : "")
-                + (leased.progress() == null
-                        ? ""
-                        : ", from "
-                                + payload(
-                                        leased.progress().bodyQueue(),
-                                        leased.progress().body()))
+                + (progress == null ? "" : ", from " + payload(progress.bodyQueue(), progress.body()))
                 + (leased.runEnd() > 0 ? ", run to " + leased.runEnd() : "")
                 + (leased.firstDeliveredAtMillis() == 0 ? "" : ", first at " + leased.firstDeliveredAtMillis() / 1_000);
     }
 
     private String messages(String queue) {
-        return orNone(state.messages(queue, EnumSet.allOf(StoredState.class), 0, 100).stream()
+        return orNone(stored(queue)
                 .map(message -> message.id() + " " + message.state().name().toLowerCase(Locale.ROOT)
                         + (message.until() == 0 ? "" : " until " + message.until() / 1_000)
                         + (message.deliveries() == 0 ? "" : " #" + message.deliveries())
@@ -722,7 +712,7 @@ final class StateScript implements Changes {
 
     private String details(String queue) {
         return state.stats(queue).deliveries().failed() + " failed; "
-                + orNone(state.messages(queue, EnumSet.allOf(StoredState.class), 0, 100).stream()
+                + orNone(stored(queue)
                         .map(message -> message.id()
                                 + (message.consumer() == null ? "" : " held by " + message.consumer())
                                 + (message.blockedBy() == 0 ? "" : " waits for " + message.blockedBy())

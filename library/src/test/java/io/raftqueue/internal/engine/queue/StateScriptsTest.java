@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.model.command.GoldenCommandsTest;
 import io.raftqueue.internal.model.command.Rewrite;
+import io.raftqueue.simulation.TestFiles;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.URISyntaxException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,11 +32,10 @@ class StateScriptsTest {
 
     private static List<Path> files() throws IOException, URISyntaxException {
         Path directory = Path.of(StateScriptsTest.class.getResource("/scripts").toURI());
-        List<Path> scripts;
-        try (Stream<Path> files = Files.list(directory)) {
-            scripts =
-                    files.filter(file -> !file.endsWith("README.txt")).sorted().toList();
-        }
+        List<Path> scripts = TestFiles.list(directory).stream()
+                .filter(file -> !file.endsWith("README.txt"))
+                .sorted()
+                .toList();
         assertThat(scripts).hasSizeGreaterThan(4);
         return scripts;
     }
@@ -54,10 +53,10 @@ class StateScriptsTest {
     }
 
     /** Runs a script and returns the command types that it used. */
-    private static Set<Class<?>> runScript(Path file) {
+    private static Set<Class<?>> runScript(Path file) throws IOException {
         StateScript script = new StateScript();
         List<String> mismatches = new ArrayList<>();
-        List<String> lines = lines(file);
+        List<String> lines = Files.readAllLines(file);
         for (int i = 0; i < lines.size(); i++) {
             int arrow = lines.get(i).indexOf(ARROW);
             if (arrow >= 0) {
@@ -72,13 +71,5 @@ class StateScriptsTest {
         }
         assertThat(mismatches).isEmpty();
         return script.usedCommands();
-    }
-
-    private static List<String> lines(Path file) {
-        try {
-            return Files.readAllLines(file);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
     }
 }

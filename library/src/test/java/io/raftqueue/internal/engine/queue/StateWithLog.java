@@ -26,6 +26,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
 
 /** A state with the bodies that its log holds, for tests with more or larger messages than a script can show. */
 final class StateWithLog {
@@ -154,6 +156,11 @@ final class StateWithLog {
 
     void send(String queue, MessageBody... bodies) {
         send(queue, Arrays.stream(bodies).map(StateWithLog::outgoing).toList());
+    }
+
+    /** Sends this many messages, each made from its number, which starts at 0. */
+    void send(String queue, int count, IntFunction<OutgoingMessage> message) {
+        send(queue, IntStream.range(0, count).mapToObj(message).toList());
     }
 
     void send(String queue, List<OutgoingMessage> messages) {

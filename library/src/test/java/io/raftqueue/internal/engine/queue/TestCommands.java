@@ -11,15 +11,24 @@ import io.raftqueue.internal.model.command.MessageBody;
 import io.raftqueue.internal.model.command.Result;
 import io.raftqueue.internal.model.command.SendingCommand;
 import io.raftqueue.internal.model.command.SendingCommand.OutgoingMessage;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.function.Supplier;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 
 /** Builds the commands that many tests need, and applies them to a state. */
 public final class TestCommands {
     private TestCommands() {}
+
+    /** Returns this many new items, in the order of their creation. */
+    public static <T> List<T> several(int count, Supplier<T> item) {
+        return Stream.generate(item).limit(count).toList();
+    }
 
     public static Command sendCopies(String queue, int count, OutgoingMessage message) {
         return new SendingCommand.SendEach(queue, Collections.nCopies(count, message));
@@ -29,6 +38,13 @@ public final class TestCommands {
     public static Command timedSend(String queue, long delayMillis, long timeToLiveMillis) {
         var body = new MessageBody(new byte[] {'a'}, "text/plain", Map.of(), 0, null);
         return sendCopies(queue, 1, new OutgoingMessage(body, delayMillis, timeToLiveMillis));
+    }
+
+    /** Returns the messages, given by their ids. */
+    public static Command putBack(String queue, long uid, SortedMap<Long, MessageBody> messages) {
+        List<Command.Returned> returned = new ArrayList<>();
+        messages.forEach((id, body) -> returned.add(new Command.Returned(id, body)));
+        return new Command.PutBack(queue, uid, returned);
     }
 
     /** Sets the dead-letter queue, which must exist. */

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.MessageBody;
 import io.raftqueue.internal.model.command.Result;
-import io.raftqueue.internal.model.command.SendingCommand;
+import io.raftqueue.internal.model.command.SendingCommand.OutgoingMessage;
 import io.raftqueue.internal.model.command.Setting;
 import io.raftqueue.internal.model.command.Subscriber;
 import io.raftqueue.internal.model.command.SubscriberReport;
@@ -89,12 +89,8 @@ class TopicLimitsTest {
     }
 
     private void publishAndTake(MessageBody body, int takenPerDelayed) {
-        node.send(
-                "t",
-                IntStream.range(0, 5 * (1 + takenPerDelayed))
-                        .mapToObj(i -> new SendingCommand.OutgoingMessage(
-                                body, i % (1 + takenPerDelayed) == 0 ? 60_000 : -1, -1))
-                        .toList());
+        int period = 1 + takenPerDelayed;
+        node.send("t", 5 * period, i -> new OutgoingMessage(body, i % period == 0 ? 60_000 : -1, -1));
         node.state.allStats().forEach(queue -> node.apply(new Command.Take(queue.name(), 1_000, 0, true)));
     }
 

@@ -1,10 +1,8 @@
 package io.raftqueue.internal.model.command;
 
 import io.raftqueue.internal.base.text.FilterText;
-import io.raftqueue.internal.base.text.HeaderFilter;
 import java.util.List;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /** Short forms for the subscriptions in tests. */
 public final class Subscriptions {
@@ -12,10 +10,7 @@ public final class Subscriptions {
 
     /** @param conditions see {@link FilterText} */
     public static Subscriber subscriber(String queue, boolean dropWhenFull, String... conditions) {
-        var filter = new HeaderFilter(Stream.of(conditions)
-                .flatMap(condition -> FilterText.parse(condition).stream())
-                .toList());
-        return new Subscriber(queue, filter, dropWhenFull);
+        return new Subscriber(queue, FilterText.parseAll(List.of(conditions)), dropWhenFull);
     }
 
     public static Subscribe subscribe(String topic, Subscriber... subscribers) {
