@@ -14,23 +14,17 @@ public final class CommandFuzzTargets {
     public static Map<String, Supplier<FuzzTarget>> all() {
         return Map.of(
                 "command",
-                () -> codec(
-                        CommandFuzzTargets::command,
-                        "/golden/commands-v1.txt",
-                        "/golden/commands-v5.txt",
-                        "/golden/commands-v6.txt",
-                        "/golden/commands-v7.txt",
-                        "/golden/commands-v8.txt",
-                        "/golden/commands-v9.txt",
-                        "/golden/commands-v10.txt"),
+                () -> codec(CommandFuzzTargets::command, GoldenBytes.commands()),
                 "message",
-                () -> codec(bytes -> MessageCodec.encode(MessageCodec.decode(bytes)), "/golden/messages-v1.txt"),
+                () -> codec(
+                        bytes -> MessageCodec.encode(MessageCodec.decode(bytes)),
+                        GoldenBytes.all("/golden/messages-v1.txt")),
                 "result",
-                () -> codec(CommandFuzzTargets::results, "/golden/results-v1.txt"));
+                () -> codec(CommandFuzzTargets::results, GoldenBytes.all("/golden/results-v1.txt")));
     }
 
-    private static FuzzTarget codec(UnaryOperator<byte[]> readAndWrite, String... golden) {
-        return FuzzTarget.codec(GoldenBytes.all(golden), readAndWrite, MalformedBytesException.class);
+    private static FuzzTarget codec(UnaryOperator<byte[]> readAndWrite, List<byte[]> seeds) {
+        return FuzzTarget.codec(seeds, readAndWrite, MalformedBytesException.class);
     }
 
     /** Decoded results are stored as runs; short lists are copied, so that the encoder has to rebuild the runs. */

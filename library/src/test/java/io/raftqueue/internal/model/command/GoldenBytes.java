@@ -9,6 +9,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -40,6 +41,13 @@ public final class GoldenBytes {
                 .map(GoldenBytes::new)
                 .flatMap(golden -> golden.byName.values().stream())
                 .toList();
+    }
+
+    /** Returns the batches of all levels. */
+    static List<byte[]> commands() {
+        return all(IntStream.of(1, 5, 6, 7, 8, 9, 10)
+                .mapToObj(level -> "/golden/commands-v" + level + ".txt")
+                .toArray(String[]::new));
     }
 
     public byte[] bytes(String name) {

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.model.command;
 
+import static java.util.Map.entry;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Map;
@@ -27,21 +28,14 @@ public class ReleasedLevelsTest {
                         Collectors.mapping(tag -> Integer.toString(tag.number), Collectors.joining(" "))));
         assertThat(tagsByLevel)
                 .as(ADVICE)
-                .isEqualTo(Map.of(
-                        1,
-                        "1 2 3 4 5 6",
-                        5,
-                        "7 8 9 10 11 12 13 14 15 16 17 18 19 20 21",
-                        6,
-                        "22 23 24",
-                        7,
-                        "25 26 27 28 29 30 31 32 33 34 35",
-                        8,
-                        "36 37 38 39 40 41 42 43 44",
-                        9,
-                        "45 46 47 48 49 50",
-                        10,
-                        "51 52 53 54"));
+                .containsOnly(
+                        entry(1, "1 2 3 4 5 6"),
+                        entry(5, "7 8 9 10 11 12 13 14 15 16 17 18 19 20 21"),
+                        entry(6, "22 23 24"),
+                        entry(7, "25 26 27 28 29 30 31 32 33 34 35"),
+                        entry(8, "36 37 38 39 40 41 42 43 44"),
+                        entry(9, "45 46 47 48 49 50"),
+                        entry(10, "51 52 53 54"));
     }
 
     @Test

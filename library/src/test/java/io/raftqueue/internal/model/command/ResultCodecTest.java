@@ -3,9 +3,8 @@ package io.raftqueue.internal.model.command;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.sun.management.ThreadMXBean;
 import io.raftqueue.internal.base.wire.MalformedBytesException;
-import java.lang.management.ManagementFactory;
+import io.raftqueue.simulation.Threads;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HexFormat;
@@ -22,13 +21,8 @@ class ResultCodecTest {
     void longRunIsDecodedInLittleMemory() {
         byte[] bytes = ResultCodec.encode(Collections.nCopies(MAX_RESULTS, new Result.Taken(63, 13, 0)));
         assertThat(bytes).hasSizeLessThan(16);
-        ResultCodec.decode(bytes);
-        ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
-        long before = threads.getCurrentThreadAllocatedBytes();
-        List<Result> read = ResultCodec.decode(bytes);
-        long allocated = threads.getCurrentThreadAllocatedBytes() - before;
-        assertThat(read).hasSize(MAX_RESULTS);
-        assertThat(allocated)
+        assertThat(ResultCodec.decode(bytes)).hasSize(MAX_RESULTS); // also loads the classes
+        assertThat(Threads.allocatedBy(() -> ResultCodec.decode(bytes)))
                 .as("bytes allocated to decode %d bytes", bytes.length)
                 .isLessThan(10_000);
     }

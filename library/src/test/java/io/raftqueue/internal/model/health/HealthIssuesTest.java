@@ -29,12 +29,17 @@ class HealthIssuesTest {
 
     private static QueueStats queue(
             String name, long ready, long dead, long ageMillis, UnaryOperator<QueueSettings> settings) {
+        return queue(name, ready, 0, 0, dead, ageMillis, settings.apply(QueueSettings.DEFAULTS));
+    }
+
+    static QueueStats queue(
+            String name, long ready, long leased, long blocked, long dead, long ageMillis, QueueSettings settings) {
         return new QueueStats(
                 name,
                 ready,
+                leased,
                 0,
-                0,
-                0,
+                blocked,
                 dead,
                 ready,
                 0,
@@ -48,10 +53,10 @@ class HealthIssuesTest {
                 0,
                 0,
                 0,
-                settings.apply(QueueSettings.DEFAULTS));
+                settings);
     }
 
-    private static List<HealthIssue> issues(Duration idleTime, Diagnosis diagnosis, QueueStats... queues) {
+    static List<HealthIssue> issues(Duration idleTime, Diagnosis diagnosis, QueueStats... queues) {
         return QueueHealth.of(
                 List.of(queues),
                 queue -> idleTime,

@@ -34,6 +34,8 @@ class QueueDiagnosticsTest {
     @AutoClose
     private final InternalNode node = InternalNode.of(RaftNode.temporary());
 
+    private QueueDiagnostics diagnostics = new QueueDiagnostics(node, System::nanoTime, Instant::now);
+
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     @Tag("gate")
@@ -60,29 +62,26 @@ class QueueDiagnosticsTest {
     @Test
     void aRefusedTenantIsNamedUntilItIsPurged() {
         RaftQueue<String> orders = withTenantLimit("tenantMaxMessages", "2");
-        var diagnostics = new QueueDiagnostics(node, System::nanoTime, Instant::now);
 
-        assertThat(issuesAfterAnIdleHour(diagnostics, 0))
+        assertThat(issuesAfterAnIdleHour(0))
                 .containsExactly("orders refuses sends of tenant acme, which has reached tenantMaxMessages=2");
 
         orders.purgeTenant("acme");
-        assertThat(issuesAfterAnIdleHour(diagnostics, 0)).isEmpty();
+        assertThat(issuesAfterAnIdleHour(0)).isEmpty();
     }
 
     @ParameterizedTest
     @CsvSource({"tenantRateLimit, 1/h", "tenantMaxLeased, 1"})
     void aThrottledTenantIsNamedInsteadOfMissingConsumers(String setting, String value) {
         RaftQueue<String> orders = withTenantLimit(setting, value);
-        var diagnostics = new QueueDiagnostics(node, System::nanoTime, Instant::now);
-        assertThat(issuesAfterAnIdleHour(diagnostics, 3_600_000))
-                .containsExactly("No consumers on orders: 2 messages waiting");
+        assertThat(issuesAfterAnIdleHour(3_600_000)).containsExactly("No consumers on orders: 2 messages waiting");
 
         Delivery<String> first = orders.leaseAsync(Duration.ZERO).join();
         if (setting.equals("tenantRateLimit")) {
             first.ack();
         }
 
-        assertThat(issuesAfterAnIdleHour(diagnostics, 3_600_000))
+        assertThat(issuesAfterAnIdleHour(3_600_000))
                 .containsExactly(
                         "orders is held back by " + setting + "=" + value + " for tenant acme: 1 message waiting");
     }
@@ -99,7 +98,7 @@ class QueueDiagnosticsTest {
         }
         String receipt = exports.lease().receipt();
         var now = new AtomicLong();
-        var diagnostics = new QueueDiagnostics(node, now::get, Instant::now);
+        diagnostics = new QueueDiagnostics(node, now::get, Instant::now);
         List<Boolean> stuck = new ArrayList<>();
 
         for (String page : List.of("1", "2", "3", "3", "3", "4")) {
@@ -122,37 +121,12 @@ class QueueDiagnosticsTest {
         return orders;
     }
 
-    private List<String> issuesAfterAnIdleHour(QueueDiagnostics diagnostics, long oldestAgeMillis) {
+    private List<String> issuesAfterAnIdleHour(long oldestAgeMillis) {
         diagnostics.examine(Runnable::run);
         QueueStats now = node.queueStats("orders");
-        var aged = new QueueStats(
-                "orders",
-                now.depth(),
-                now.leased(),
-                0,
-                now.blocked(),
-                0,
-                0,
-                0,
-                oldestAgeMillis,
-                2,
-                0,
-                0,
-                0,
-                0,
-                0,
-                0,
-                0,
-                0,
-                now.settings());
-        return QueueHealth.of(
-                        List.of(aged),
-                        queue -> Duration.ofHours(1),
-                        diagnostics::of,
-                        queue -> false,
-                        queue -> QueueUsage.NONE,
-                        TopicHealth.NONE)
-                .stream()
+        QueueStats aged = HealthIssuesTest.queue(
+                "orders", now.depth(), now.leased(), now.blocked(), 0, oldestAgeMillis, now.settings());
+        return HealthIssuesTest.issues(Duration.ofHours(1), diagnostics.of(aged), aged).stream()
                 .map(HealthIssue::description)
                 .toList();
     }
@@ -185,7 +159,6 @@ class QueueDiagnosticsTest {
         orders.changeSettings(Map.of("tenantMaxLeased", maxLeased, "tenantRateLimit", rate));
         orders.sendAll(List.of("a", "b"));
         orders.leaseAsync(Duration.ZERO).join();
-        var diagnostics = new QueueDiagnostics(node, System::nanoTime, Instant::now);
         diagnostics.examine(Runnable::run);
 
         assertThat(diagnostics.of(node.queueStats("orders")).tenants())

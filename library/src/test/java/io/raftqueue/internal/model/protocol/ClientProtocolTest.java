@@ -7,12 +7,13 @@ import io.raftqueue.internal.base.access.ClientRole;
 import io.raftqueue.internal.base.wire.WireWriter;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.CommandBatch;
-import io.raftqueue.internal.model.command.DeliveryCommand;
+import io.raftqueue.internal.model.command.DeliveryCommand.Lease;
 import io.raftqueue.internal.model.command.DeliveryCommand.Pipelining;
 import io.raftqueue.internal.model.command.OutcomeLookup;
 import io.raftqueue.internal.model.command.Result;
 import io.raftqueue.internal.model.command.Selection;
 import io.raftqueue.internal.model.protocol.ClientRequest.Envelope;
+import io.raftqueue.internal.model.protocol.ClientRequest.PollId;
 import io.raftqueue.internal.model.protocol.ClientRequest.Watch;
 import java.util.Arrays;
 import java.util.Collections;
@@ -37,6 +38,12 @@ class ClientProtocolTest {
     private static final String BATCH_HEX = "01 0000000000000000 0000000000000007 00 03 00 01 04 0171";
 
     static Stream<Arguments> requests() {
+        var poll = new PollId(7, 3);
+        var demands = List.of(
+                new Demand(1, new Watch("r", false), null, 8), Demand.toLease(2, new Lease("q", 8, 9, 0, 10), 0));
+        var pipelined = new Lease("q", 8, 9, 0, 10, "w", true, 0, true, new Pipelining(4, false));
+        var lookups = List.of(new OutcomeLookup("q", 300), OutcomeLookup.byKey("r", "k"));
+        var positions = List.of(new ClientRequest.Resolve.Position(5, ClientRole.SEND, "q"));
         return Stream.of(
                 Arguments.of(new Envelope(1, null, new ClientRequest.Apply(BATCH, 0, 0)), "01 01" + BATCH_HEX),
                 Arguments.of(
@@ -45,80 +52,36 @@ class ClientProtocolTest {
                 Arguments.of(
                         new Envelope(2, CLUSTER, new ClientRequest.Apply(BATCH, 9, 8)),
                         "02" + CLUSTER_HEX + "01 09 08" + BATCH_HEX),
-                Arguments.of(new Envelope(2, null, new ClientRequest.GetStats(List.of("q"))), "02 00 02 01 0171"),
-                Arguments.of(
-                        new Envelope(
-                                2,
-                                null,
-                                new ClientRequest.Await(List.of(new Watch("q", true), new Watch("r", false)), 5)),
+                version2(new ClientRequest.GetStats(List.of("q")), "02 00 02 01 0171"),
+                version2(
+                        new ClientRequest.Await(List.of(new Watch("q", true), new Watch("r", false)), 5),
                         "02 00 06 02 0171 01 0172 00 05"),
-                Arguments.of(
-                        new Envelope(2, null, new ClientRequest.Fence(7, 3, ClientRole.SEND, "q")),
-                        "02 00 07 07 03 0473656e64 0171"),
-                Arguments.of(
-                        new Envelope(
-                                2,
-                                null,
-                                new ClientRequest.Resolve(
-                                        7, 3, List.of(new ClientRequest.Resolve.Position(5, ClientRole.SEND, "q")))),
-                        "02 00 0c 07 03 01 05 0473656e64 0171"),
-                Arguments.of(
-                        new Envelope(
-                                2,
-                                null,
-                                new ClientRequest.AwaitDemand(
-                                        9,
-                                        new ClientRequest.PollId(7, 3),
-                                        6,
-                                        List.of(
-                                                new Demand(1, new Watch("r", false), null, 8),
-                                                Demand.toLease(2, new DeliveryCommand.Lease("q", 8, 9, 0, 10), 0)),
-                                        List.of(4L),
-                                        5)),
+                version2(new ClientRequest.Fence(7, 3, ClientRole.SEND, "q"), "02 00 07 07 03 0473656e64 0171"),
+                version2(new ClientRequest.Resolve(7, 3, positions), "02 00 0c 07 03 01 05 0473656e64 0171"),
+                version2(
+                        new ClientRequest.AwaitDemand(9, poll, 6, demands, List.of(4L), 5),
                         "02 00 12 09 07 03 06 05 01 04 02 01 08 00 0172 00 02 00 01"
                                 + " 05 0000000000000000 0000000000000001 00 01 00 01 0a 0171 08 09 00 0a"),
-                Arguments.of(
-                        new Envelope(
-                                2,
-                                null,
-                                new ClientRequest.RevokePolls(
-                                        9, List.of(new ClientRequest.PollId(7, 3)), List.of("q"))),
-                        "02 00 13 09 01 07 03 01 0171"),
-                Arguments.of(new Envelope(2, null, new ClientRequest.GetRedrives("q")), "02 00 0d 0171"),
-                Arguments.of(new Envelope(2, null, new ClientRequest.GetTenants("q", 5)), "02 00 0e 0171 05"),
-                Arguments.of(new Envelope(2, null, new ClientRequest.GetSubscribers("q")), "02 00 0f 0171"),
-                Arguments.of(new Envelope(2, null, new ClientRequest.GetSources("q")), "02 00 11 0171"),
-                Arguments.of(
-                        new Envelope(
-                                2,
-                                null,
-                                new ClientRequest.GetOutcomes(
-                                        List.of(new OutcomeLookup("q", 300), OutcomeLookup.byKey("r", "k")), 5)),
-                        "02 00 10 02 0171 00 ac02 0172 016b 05"),
-                Arguments.of(
-                        new Envelope(
-                                2,
-                                null,
-                                new ClientRequest.AwaitLease(
-                                        7, 3, new DeliveryCommand.Lease("q", 8, 9, 0, 10, "w", true, 0), 5)),
+                version2(new ClientRequest.RevokePolls(9, List.of(poll), List.of("q")), "02 00 13 09 01 07 03 01 0171"),
+                version2(new ClientRequest.GetRedrives("q"), "02 00 0d 0171"),
+                version2(new ClientRequest.GetTenants("q", 5), "02 00 0e 0171 05"),
+                version2(new ClientRequest.GetSubscribers("q"), "02 00 0f 0171"),
+                version2(new ClientRequest.GetSources("q"), "02 00 11 0171"),
+                version2(new ClientRequest.GetOutcomes(lookups, 5), "02 00 10 02 0171 00 ac02 0172 016b 05"),
+                version2(
+                        new ClientRequest.AwaitLease(7, 3, new Lease("q", 8, 9, 0, 10, "w", true, 0), 5),
                         "02 00 08 07 03 0171 08 09 00 0a 0177 01 05"),
-                Arguments.of(
-                        new Envelope(
-                                2,
-                                null,
-                                new ClientRequest.AwaitLease(
-                                        7,
-                                        3,
-                                        new DeliveryCommand.Lease(
-                                                "q", 8, 9, 0, 10, "w", true, 0, true, new Pipelining(4, false)),
-                                        5)),
+                version2(
+                        new ClientRequest.AwaitLease(7, 3, pipelined, 5),
                         "02 00 0b 05 08 0000000000000000 0000000000000007 00 03 00 01 27 0171 01 04 00 08 09 01 0a 01 00 0177"),
-                Arguments.of(
-                        new Envelope(2, null, new ClientRequest.Select("q", new Selection.Named("n"))),
-                        "02 00 09 0171 016e"),
-                Arguments.of(
-                        new Envelope(2, null, new ClientRequest.Select("q", new Selection.InDeliveryOrder(9, 17, 5))),
+                version2(new ClientRequest.Select("q", new Selection.Named("n")), "02 00 09 0171 016e"),
+                version2(
+                        new ClientRequest.Select("q", new Selection.InDeliveryOrder(9, 17, 5)),
                         "02 00 0a 0171 09 11 05"));
+    }
+
+    private static Arguments version2(ClientRequest request, String hex) {
+        return Arguments.of(new Envelope(2, null, request), hex);
     }
 
     private static byte[] bytes(String hex) {
@@ -188,13 +151,10 @@ class ClientProtocolTest {
 
     @Test
     void leaseLosesItsConsumerNameInVersion1() {
-        var lease = new DeliveryCommand.Lease("q", 8, 9, 0, 10, "w");
+        var lease = new Lease("q", 8, 9, 0, 10, "w");
         var out = new WireWriter(64);
-        Protocol.of(1)
-                .writeRequest(
-                        new ClientRequest.Apply(new CommandBatch(7, new UUID(0, 7), 0, 3, List.of(lease)), 0, 0),
-                        null,
-                        out);
+        var apply = new ClientRequest.Apply(new CommandBatch(7, new UUID(0, 7), 0, 3, List.of(lease)), 0, 0);
+        Protocol.of(1).writeRequest(apply, null, out);
 
         assertThat(out.toByteArray())
                 .isEqualTo(bytes("01 05 0000000000000000 0000000000000007 00 03 00 01 0a 0171 08 09 00 0a"));

@@ -6,16 +6,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftqueue.MessageTooLargeException;
 import io.raftqueue.NoLeaderException;
-import io.raftqueue.NodeOptions;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.internal.base.access.ClientRole;
 import io.raftqueue.internal.base.text.ErrorText;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.DeliveryCommand;
 import io.raftqueue.internal.model.command.MessageBody;
+import io.raftqueue.internal.node.SingleNodeFixture;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -93,20 +91,6 @@ class CommandChecksTest {
     }
 
     private static void check(Command command, int maxMessageBytes) {
-        var options = new NodeOptions(
-                "a",
-                Path.of("unused"),
-                null,
-                "",
-                null,
-                "",
-                Duration.ofSeconds(1),
-                maxMessageBytes,
-                16 * MIB,
-                0,
-                false,
-                false,
-                List.of());
-        CommandChecks.check(command, (role, queue) -> true, options);
+        CommandChecks.check(command, (role, queue) -> true, SingleNodeFixture.options(maxMessageBytes));
     }
 }
