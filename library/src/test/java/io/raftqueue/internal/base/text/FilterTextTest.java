@@ -1,5 +1,6 @@
 package io.raftqueue.internal.base.text;
 
+import static io.raftqueue.internal.base.text.FilterText.parseAll;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -18,15 +19,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("deterministic")
 class FilterTextTest {
-    private static HeaderFilter parse(List<String> conditions) {
-        return new HeaderFilter(conditions.stream()
-                .flatMap(condition -> FilterText.parse(condition).stream())
-                .toList());
-    }
-
     @Test
     void everyNamedHeaderMustMeetOneOfItsConditions() {
-        HeaderFilter filter = parse(List.of(" type = paid , refunded ", "region=eu-*", "!region", "! test"));
+        HeaderFilter filter = parseAll(List.of(" type = paid , refunded ", "region=eu-*", "!region", "! test"));
         assertThat(List.of(Map.of("type", "paid"), Map.of("type", "refunded", "region", "eu-", "other", "x")))
                 .allMatch(filter::matches);
         assertThat(List.<Map<String, String>>of(
@@ -41,8 +36,8 @@ class FilterTextTest {
 
     @Test
     void aStarAloneRequiresOnlyThatTheHeaderExists() {
-        assertThat(parse(List.of("h=*")).matches(Map.of("h", ""))).isTrue();
-        assertThat(parse(List.of("h=*")).matches(Map.of())).isFalse();
+        assertThat(parseAll(List.of("h=*")).matches(Map.of("h", ""))).isTrue();
+        assertThat(parseAll(List.of("h=*")).matches(Map.of())).isFalse();
     }
 
     @ParameterizedTest
@@ -72,12 +67,12 @@ class FilterTextTest {
         List<String> most = IntStream.range(0, HeaderFilter.MAX_TERMS)
                 .mapToObj(i -> "h=" + i)
                 .toList();
-        assertThatThrownBy(() -> parse(most).with(FilterText.parse("!h"))).hasMessageContaining("not 101");
-        assertThat(parse(most).with(FilterText.parse("h=7"))).isEqualTo(parse(most));
-        assertThat(parse(List.of("h=" + "x".repeat(HeaderFilter.MAX_LENGTH - 1)))
+        assertThatThrownBy(() -> parseAll(most).with(FilterText.parse("!h"))).hasMessageContaining("not 101");
+        assertThat(parseAll(most).with(FilterText.parse("h=7"))).isEqualTo(parseAll(most));
+        assertThat(parseAll(List.of("h=" + "x".repeat(HeaderFilter.MAX_LENGTH - 1)))
                         .length())
                 .isEqualTo(HeaderFilter.MAX_LENGTH);
-        assertThatThrownBy(() -> parse(List.of("h=" + "x".repeat(HeaderFilter.MAX_LENGTH))))
+        assertThatThrownBy(() -> parseAll(List.of("h=" + "x".repeat(HeaderFilter.MAX_LENGTH))))
                 .hasMessageContaining("8193");
         assertThatThrownBy(() -> FilterText.parse("h=\ud83d")).hasMessageContaining("unpaired surrogate");
     }
@@ -93,7 +88,7 @@ class FilterTextTest {
                 terms.add(new Term(random.nextBoolean() ? "h" : text(random, 1), match, value));
             }
             var filter = new HeaderFilter(terms);
-            assertThat(parse(FilterText.format(filter))).isEqualTo(filter);
+            assertThat(parseAll(FilterText.format(filter))).isEqualTo(filter);
         }
     }
 

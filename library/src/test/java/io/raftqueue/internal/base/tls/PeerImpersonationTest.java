@@ -6,8 +6,8 @@ import static org.awaitility.Awaitility.await;
 import io.raftqueue.RaftNode;
 import io.raftqueue.Tls;
 import io.raftqueue.Transport;
-import io.raftqueue.internal.base.wire.ByteParts;
 import io.raftqueue.internal.engine.net.Frames;
+import io.raftqueue.internal.engine.net.FramesTest;
 import io.raftqueue.internal.engine.net.PeerCodec;
 import io.raftqueue.internal.engine.net.PeerMessage;
 import io.raftqueue.internal.engine.net.PeerMessage.Admin;
@@ -84,10 +84,8 @@ class PeerImpersonationTest {
         TlsConnection connection = tls.connect(socket, false, TIMEOUT_MILLIS);
         byte[] frame =
                 PeerCodec.encode(new Envelope(null, sender, id, "localhost:" + replyPort.getLocalPort(), to, message));
-        ByteBuffer bytes = ByteBuffer.allocate(Frames.HEADER + frame.length);
-        Frames.writeHeader(bytes, ByteParts.of(frame));
         connection.write(ByteBuffer.wrap(Frames.greeting(Transport.DIRECT, 7)));
-        connection.write(bytes.put(frame).flip());
+        connection.write(ByteBuffer.wrap(FramesTest.frame(frame)));
         return socket;
     }
 
@@ -98,10 +96,7 @@ class PeerImpersonationTest {
             connection.write(ByteBuffer.wrap(new byte[] {1}));
             DataInputStream in = new DataInputStream(connection.input());
             Frames.readGreeting(Transport.DIRECT, in);
-            byte[] frame = new byte[in.readInt()];
-            in.readInt(); // its checksum
-            in.readFully(frame);
-            return PeerCodec.decode(frame);
+            return PeerCodec.decode(FramesTest.read(in));
         }
     }
 

@@ -31,7 +31,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -48,7 +48,11 @@ class RaftPortAuthenticationTest {
     private static final TestAuthority SHOP = new TestAuthority("shop");
 
     private final int port = FreePorts.one();
-    private LoggedLines log;
+
+    @AutoClose
+    private final LoggedLines log = new LoggedLines(PeerPort.class);
+
+    @AutoClose
     private RaftNode node;
 
     @TempDir
@@ -56,7 +60,6 @@ class RaftPortAuthenticationTest {
 
     @BeforeEach
     void open() {
-        log = new LoggedLines(PeerPort.class);
         node = RaftNode.builder()
                 .id("node01")
                 .directory(directory.resolve("node01"))
@@ -65,12 +68,6 @@ class RaftPortAuthenticationTest {
                 .jmx(false)
                 .tls(Tls.pem(SHOP.member("node01").writeTo(directory.resolve("node01.pem"))))
                 .start();
-    }
-
-    @AfterEach
-    void close() {
-        node.close();
-        log.close();
     }
 
     static SSLContext context(TestAuthority.Issued... issued) throws Exception {
@@ -82,7 +79,7 @@ class RaftPortAuthenticationTest {
         return context;
     }
 
-    private Socket dial(SSLContext context) throws IOException {
+    private SSLSocket dial(SSLContext context) throws IOException {
         SSLSocket socket = (SSLSocket) context.getSocketFactory().createSocket("localhost", port);
         socket.setSoTimeout(10_000);
         return socket;
@@ -156,7 +153,7 @@ class RaftPortAuthenticationTest {
 
     @Test
     void olderTlsIsRejected() throws Exception {
-        SSLSocket socket = (SSLSocket) dial(context(SHOP.member("node02")));
+        SSLSocket socket = dial(context(SHOP.member("node02")));
         socket.setEnabledProtocols(new String[] {"TLSv1.2"});
         assertThat(isAccepted(socket)).isFalse();
         assertRejectionLogged("members use TLS 1.3");
@@ -175,10 +172,10 @@ class RaftPortAuthenticationTest {
     void expiredCertificateIsRejectedOnResumedSession() throws Exception {
         Instant end = Instant.now().truncatedTo(ChronoUnit.SECONDS).plusSeconds(4);
         SSLContext context = context(SHOP.issue(end.minusSeconds(60), end, "urn:raftqueue:shop:node02"));
-        SSLSocket first = (SSLSocket) dial(context);
+        SSLSocket first = dial(context);
         assertThat(isAccepted(first)).isTrue();
         await().atMost(Duration.ofSeconds(20)).until(() -> Instant.now().isAfter(end.plusMillis(10)));
-        SSLSocket again = (SSLSocket) dial(context);
+        SSLSocket again = dial(context);
         assertThat(isAccepted(again)).isFalse();
         assertThat(again.getSession().getCreationTime())
                 .as("resumed")
@@ -226,7 +223,7 @@ class RaftPortAuthenticationTest {
     }
 
     private Socket connectAndGreet(SSLContext context, String protocol) throws IOException {
-        SSLSocket socket = (SSLSocket) dial(context);
+        SSLSocket socket = dial(context);
         SSLParameters parameters = socket.getSSLParameters();
         parameters.setApplicationProtocols(new String[] {protocol});
         socket.setSSLParameters(parameters);

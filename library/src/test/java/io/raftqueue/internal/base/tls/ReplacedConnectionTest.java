@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftqueue.Tls;
 import io.raftqueue.Transport;
 import io.raftqueue.internal.base.text.HostPort;
-import io.raftqueue.internal.base.wire.ByteParts;
 import io.raftqueue.internal.engine.net.Frames;
+import io.raftqueue.internal.engine.net.FramesTest;
 import io.raftqueue.internal.engine.net.PeerPort;
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.TestAuthority;
@@ -66,12 +66,8 @@ class ReplacedConnectionTest {
         SSLContext member = RaftPortAuthenticationTest.context(shop.member("node02"));
         NodeTls tls =
                 NodeTls.ofMember(Tls.pem(shop.member("node01").writeTo(directory.resolve("node01.pem"))), "node01");
-        var peers = new PeerPort(
-                Transport.DIRECT,
-                new InetSocketAddress(InetAddress.getLoopbackAddress(), port),
-                tls,
-                new Recorder(),
-                Thread::start);
+        var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
+        var peers = new PeerPort(Transport.DIRECT, address, tls, new Recorder(), Thread::start);
         peers.open();
         try (Socket older = greet(member)) {
             assertThat(events.take()).isEqualTo("stalled " + older.getLocalPort());
@@ -97,9 +93,7 @@ class ReplacedConnectionTest {
     }
 
     private void assertFrameArrives(Socket socket) throws IOException, InterruptedException {
-        ByteBuffer frame = ByteBuffer.allocate(Frames.HEADER + 1);
-        Frames.writeHeader(frame, ByteParts.of(new byte[1]));
-        socket.getOutputStream().write(frame.array());
+        socket.getOutputStream().write(FramesTest.frame(new byte[1]));
         assertThat(events.take()).isEqualTo("frame " + socket.getLocalPort());
     }
 }

@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.raftqueue.simulation.Threads;
 import java.io.IOException;
+import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -25,13 +27,7 @@ public class FrameMemoryTest {
         memory.acquire(MEBI, false);
         memory.acquire(5 * MEBI, true);
         memory.acquire(5 * MEBI, true);
-        var next = new FutureTask<>(() -> {
-            memory.acquire(MEBI, true);
-            return true;
-        });
-        var reader = new Thread(next);
-        reader.start();
-        await().until(() -> reader.getState() == Thread.State.WAITING);
+        Future<Boolean> next = awaitBlocked(MEBI);
         memory.release(5 * MEBI, true);
         assertThat(next.get()).isTrue();
     }
@@ -40,14 +36,19 @@ public class FrameMemoryTest {
     void framesBeyondTheLimitAreReadOneAtATimeAndBlockNoOthers() throws Exception {
         memory.acquire(20 * MEBI, true);
         memory.acquire(5 * MEBI, true);
-        var next = new FutureTask<>(() -> {
-            memory.acquire(6 * MEBI, true);
-            return true;
-        });
-        var reader = new Thread(next);
-        reader.start();
-        await().until(() -> reader.getState() == Thread.State.WAITING);
+        Future<Boolean> next = awaitBlocked(6 * MEBI);
         memory.release(20 * MEBI, true);
         assertThat(next.get()).isTrue();
+    }
+
+    /** Starts a member's reader that needs this much memory, and waits until it blocks. */
+    private Future<Boolean> awaitBlocked(int bytes) {
+        var next = new FutureTask<>(() -> {
+            memory.acquire(bytes, true);
+            return true;
+        });
+        Thread reader = Threads.startDaemon(next);
+        await().until(() -> reader.getState() == Thread.State.WAITING);
+        return next;
     }
 }

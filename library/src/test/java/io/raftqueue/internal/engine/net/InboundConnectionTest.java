@@ -2,13 +2,11 @@ package io.raftqueue.internal.engine.net;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.simulation.Threads;
 import java.net.Socket;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
@@ -52,27 +50,25 @@ class InboundConnectionTest {
             all.add(connection(true, true, System.nanoTime()));
         }
         var done = new AtomicBoolean();
-        ExecutorService mutators = Executors.newSingleThreadExecutor();
+        var mutating = Threads.runOnNewThread(() -> {
+            var random = new SplittableRandom(7);
+            while (!done.get()) {
+                InboundConnection mutated = all.get(random.nextInt(all.size()));
+                mutated.greeted = random.nextBoolean();
+                mutated.receivedFrame = random.nextBoolean();
+                mutated.lastFrameAt = System.nanoTime() - random.nextInt(1_000_000);
+            }
+            return null;
+        });
         try {
-            Future<?> mutating = mutators.submit(() -> {
-                var random = new SplittableRandom(7);
-                while (!done.get()) {
-                    InboundConnection mutated = all.get(random.nextInt(all.size()));
-                    mutated.greeted = random.nextBoolean();
-                    mutated.receivedFrame = random.nextBoolean();
-                    mutated.lastFrameAt = System.nanoTime() - random.nextInt(1_000_000);
-                }
-            });
             for (int i = 0; i < 20_000; i++) {
                 assertThat(InboundConnection.selectForEviction(63, all))
                         .hasSize(2)
                         .doesNotHaveDuplicates();
             }
-            done.set(true);
-            mutating.get(60, TimeUnit.SECONDS);
         } finally {
             done.set(true);
-            mutators.shutdownNow();
         }
+        mutating.get(60, TimeUnit.SECONDS);
     }
 }

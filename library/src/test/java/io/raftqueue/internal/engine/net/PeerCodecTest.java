@@ -68,13 +68,19 @@ public class PeerCodecTest {
                 new Configuration(CLUSTER, List.of(new Member("node01", SENDER, address, "", true))));
     }
 
+    private static Envelope consensus(UUID cluster, UUID from, UUID to, RaftMessage message) {
+        return from(new Consensus(new io.raftqueue.internal.engine.consensus.Envelope(cluster, from, to, message)));
+    }
+
+    private static void assertRejected(Envelope envelope) {
+        byte[] bytes = PeerCodec.encode(envelope);
+        assertThatThrownBy(() -> PeerCodec.decode(bytes)).isInstanceOf(IllegalArgumentException.class);
+    }
+
     /** One of each kind. */
     private static Map<String, Envelope> all() {
         Map<String, Envelope> all = new TreeMap<>();
-        all.put(
-                "consensus",
-                from(new Consensus(new io.raftqueue.internal.engine.consensus.Envelope(
-                        CLUSTER, SENDER, TARGET, new RaftMessage.Heartbeat(7, 3, 12, 1000)))));
+        all.put("consensus", consensus(CLUSTER, SENDER, TARGET, new RaftMessage.Heartbeat(7, 3, 12, 1000)));
         all.put("forward", from(new Forward(65_536, 9, new byte[] {1, 2, 3})));
         all.put("forward-refused", from(new ForwardRejected(65_536, 8)));
         all.put("hello", new Envelope(null, SENDER, "node01", "app1:3001", null, new Hello("app2:3001")));
@@ -126,8 +132,7 @@ public class PeerCodecTest {
 
     @Test
     void reportIsEncodedAsAResponseThatEveryReleaseIgnores() {
-        byte[] bytes = PeerCodec.encode(
-                from(new AdminResponse(-1, AdminResponse.Status.TRY_AGAIN, "level=9 applied=1234 heap=56 disk=78")));
+        byte[] bytes = untagged("level=9 applied=1234 heap=56 disk=78");
         assertThat(PeerCodec.encode(REPORT)).isEqualTo(bytes);
         assertThat(PeerCodec.decode(bytes)).isEqualTo(REPORT);
 
@@ -139,11 +144,10 @@ public class PeerCodecTest {
     @Test
     void stateIsEncodedLikeAReportAndMayGainFields() {
         String text = "leaving=false leases=true drain=22000";
-        assertThat(PeerCodec.encode(STATE))
-                .isEqualTo(PeerCodec.encode(from(new AdminResponse(-1, AdminResponse.Status.TRY_AGAIN, text))));
+        assertThat(PeerCodec.encode(STATE)).isEqualTo(untagged(text));
 
         for (String sent : List.of(text, text + " voters=3")) {
-            byte[] bytes = PeerCodec.encode(from(new AdminResponse(-1, AdminResponse.Status.TRY_AGAIN, sent)));
+            byte[] bytes = untagged(sent);
             assertThat(PeerCodec.decode(bytes)).isEqualTo(STATE);
         }
     }
@@ -179,7 +183,7 @@ public class PeerCodecTest {
 
     @Test
     void damageIsEncodedLikeAReport() {
-        byte[] bytes = PeerCodec.encode(from(new AdminResponse(-1, AdminResponse.Status.TRY_AGAIN, "damaged")));
+        byte[] bytes = untagged("damaged");
         assertThat(PeerCodec.encode(DAMAGED)).isEqualTo(bytes);
         assertThat(PeerCodec.decode(bytes)).isEqualTo(DAMAGED);
     }
@@ -244,10 +248,7 @@ public class PeerCodecTest {
                     from(new HelloResponse("node02", address, "", null, false, "", "", "app2:3001")),
                     from(new Admin(5, Admin.Kind.JOIN, "node04", address, false, 10_000)),
                     from(new InitialConfiguration(configuration(address))));
-            for (Envelope e : bad) {
-                byte[] bytes = PeerCodec.encode(e);
-                assertThatThrownBy(() -> PeerCodec.decode(bytes)).isInstanceOf(IllegalArgumentException.class);
-            }
+            bad.forEach(PeerCodecTest::assertRejected);
         }
         byte[] noMembers = PeerCodec.encode(from(new InitialConfiguration(InternalEntryCodec.noOp())));
         assertThatThrownBy(() -> PeerCodec.decode(noMembers)).hasMessageContaining("without members");
@@ -263,10 +264,7 @@ public class PeerCodecTest {
                     from(new HelloResponse(name, "app2:3001", "", null, false, "", "", "app2:3001")),
                     from(new Admin(6, Admin.Kind.REMOVE, name, "", true, 10_000)),
                     from(new InitialConfiguration(configuration(name + ":1"))));
-            for (Envelope e : bad) {
-                byte[] bytes = PeerCodec.encode(e);
-                assertThatThrownBy(() -> PeerCodec.decode(bytes)).isInstanceOf(IllegalArgumentException.class);
-            }
+            bad.forEach(PeerCodecTest::assertRejected);
             byte[] response = PeerCodec.encode(from(new AdminResponse(5, AdminResponse.Status.CONFLICT, name)));
             assertThat(((AdminResponse) PeerCodec.decode(response).message()).text())
                     .matches("[ -~]*");
@@ -280,9 +278,7 @@ public class PeerCodecTest {
         for (byte[] payload : List.of(new byte[0], new byte[] {9}, configuration("nowhere"), ofAnotherCluster)) {
             Entry entry = new Entry(1, 1, true, 0, payload);
             var request = new RaftMessage.AppendRequest(1, 0, 0, 0, 0, List.of(entry));
-            byte[] bytes = PeerCodec.encode(from(new Consensus(
-                    new io.raftqueue.internal.engine.consensus.Envelope(CLUSTER, SENDER, TARGET, request))));
-            assertThatThrownBy(() -> PeerCodec.decode(bytes)).isInstanceOf(IllegalArgumentException.class);
+            assertRejected(consensus(CLUSTER, SENDER, TARGET, request));
         }
     }
 
@@ -290,11 +286,11 @@ public class PeerCodecTest {
     void addressesThatDifferFromEnvelopeAreRejected() {
         var heartbeat = new RaftMessage.Heartbeat(7, 3, 12, 1000);
         UUID other = new UUID(7, 7);
-        for (var inner : List.of(
-                new io.raftqueue.internal.engine.consensus.Envelope(CLUSTER, other, TARGET, heartbeat),
-                new io.raftqueue.internal.engine.consensus.Envelope(CLUSTER, SENDER, other, heartbeat),
-                new io.raftqueue.internal.engine.consensus.Envelope(other, SENDER, TARGET, heartbeat))) {
-            byte[] bytes = PeerCodec.encode(from(new Consensus(inner)));
+        for (Envelope mismatched : List.of(
+                consensus(CLUSTER, other, TARGET, heartbeat),
+                consensus(CLUSTER, SENDER, other, heartbeat),
+                consensus(other, SENDER, TARGET, heartbeat))) {
+            byte[] bytes = PeerCodec.encode(mismatched);
             assertThatThrownBy(() -> PeerCodec.decode(bytes)).hasMessageContaining("not those of its envelope");
         }
     }
@@ -308,10 +304,7 @@ public class PeerCodecTest {
                 new Envelope(CLUSTER, SENDER, "node01", oversized + ":1", TARGET, new Presence(false)),
                 from(new HelloResponse(oversized, "app2:3001", "", null, false, "", "", "app2:3001")),
                 from(new Admin(6, Admin.Kind.REMOVE, oversized, "", true, 10_000)));
-        for (Envelope e : bad) {
-            byte[] bytes = PeerCodec.encode(e);
-            assertThatThrownBy(() -> PeerCodec.decode(bytes)).isInstanceOf(IllegalArgumentException.class);
-        }
+        bad.forEach(PeerCodecTest::assertRejected);
         byte[] response =
                 PeerCodec.encode(from(new AdminResponse(5, AdminResponse.Status.CONFLICT, oversized + oversized)));
         assertThat(((AdminResponse) PeerCodec.decode(response).message()).text())

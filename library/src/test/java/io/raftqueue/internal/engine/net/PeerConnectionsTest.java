@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.Transport;
+import io.raftqueue.internal.base.heap.MemoryLimits;
 import io.raftqueue.internal.base.text.HostPort;
 import io.raftqueue.internal.base.wire.ByteParts;
 import io.raftqueue.internal.engine.replica.LoggedLines;
 import io.raftqueue.internal.model.command.CommandCodec;
 import io.raftqueue.simulation.FreePorts;
 import java.io.DataInputStream;
+import java.io.DataOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -26,7 +28,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Consumer;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -43,6 +45,8 @@ class PeerConnectionsTest {
     private final Map<HostPort, Long> processIds = new ConcurrentHashMap<>();
     private final AtomicInteger received = new AtomicInteger();
     private final List<Long> greeted = new CopyOnWriteArrayList<>();
+    private final List<Long> closed = new CopyOnWriteArrayList<>();
+    private volatile int lastFrameBytes;
     private final AtomicInteger failedThreadStarts = new AtomicInteger();
     private volatile CompletableFuture<Void> disk = CompletableFuture.completedFuture(null);
     private final AtomicInteger threadStartsToFail = new AtomicInteger();
@@ -52,6 +56,7 @@ class PeerConnectionsTest {
 
     private PeerPort.Listener listener;
     private int port;
+    private final List<Socket> dialled = new ArrayList<>();
 
     @BeforeEach
     void open() throws Exception {
@@ -64,6 +69,7 @@ class PeerConnectionsTest {
 
             @Override
             public void onFrame(HostPort source, ByteBuffer frame, boolean inline) {
+                lastFrameBytes = frame.remaining();
                 received.incrementAndGet();
                 if (frame.remaining() > 1) {
                     disk.join();
@@ -76,14 +82,22 @@ class PeerConnectionsTest {
             }
 
             @Override
-            public void onClosed(HostPort source) {}
+            public void onClosed(HostPort source) {
+                closed.add(processIds.getOrDefault(source, 0L));
+            }
         };
         port = FreePorts.one();
-        Consumer<Thread> starter = this::start;
         connections = new PeerConnections(
-                Transport.DIRECT, new HostPort("localhost", port), false, 1, null, listener, starter);
+                Transport.DIRECT, new HostPort("localhost", port), false, 1, null, listener, this::start);
         connections.listen();
         connections.open();
+    }
+
+    @AfterEach
+    void closeSockets() throws IOException {
+        for (Socket socket : dialled) {
+            socket.close();
+        }
     }
 
     private void start(Thread thread) {
@@ -96,6 +110,7 @@ class PeerConnectionsTest {
 
     private Socket dial(long start) throws IOException {
         Socket socket = new Socket(InetAddress.getLoopbackAddress(), port);
+        dialled.add(socket);
         socket.getOutputStream().write(Frames.greeting(Transport.DIRECT, start));
         return socket;
     }
@@ -103,15 +118,13 @@ class PeerConnectionsTest {
     @Test
     void reconnectSucceedsOnceThreadsAreAvailable() throws IOException {
         threadStartsToFail.set(1);
-        try (Socket refused = dial(1)) {
-            await().until(() -> failedThreadStarts.get() == 1);
-            try (Socket accepted = dial(2)) {
-                await().until(() -> greeted.equals(List.of(2L)));
-                assertThat(accepted.isConnected()).isTrue();
-                refused.setSoTimeout(60_000);
-                assertThat(ended(refused)).isTrue();
-            }
-        }
+        Socket refused = dial(1);
+        await().until(() -> failedThreadStarts.get() == 1);
+        Socket accepted = dial(2);
+        await().until(() -> greeted.equals(List.of(2L)));
+        assertThat(accepted.isConnected()).isTrue();
+        refused.setSoTimeout(60_000);
+        assertThat(ended(refused)).isTrue();
     }
 
     @Test
@@ -277,38 +290,43 @@ class PeerConnectionsTest {
     /** Non-members can greet, send and reconnect as often as they like. */
     @Test
     void activeNonMembersDoNotEvictMembers() throws IOException {
-        List<Socket> nonMembers = new ArrayList<>();
-        try (Socket member = dial(MEMBER)) {
-            member.getOutputStream().write(frame(1));
-            await().until(() -> received.get() == 1);
-            for (int i = 1; i <= 4 * PeerPort.MAX_INBOUND; i++) {
-                Socket nonMember = dial(i);
-                nonMembers.add(nonMember);
-                nonMember.getOutputStream().write(frame(1));
-                int expected = i + 1;
-                await().pollInterval(Duration.ofMillis(1)).until(() -> received.get() == expected);
-            }
-            member.getOutputStream().write(frame(2));
-            await().until(() -> received.get() == nonMembers.size() + 2);
-        } finally {
-            for (Socket nonMember : nonMembers) {
-                nonMember.close();
-            }
+        Socket member = dial(MEMBER);
+        member.getOutputStream().write(frame(1));
+        await().until(() -> received.get() == 1);
+        for (int i = 1; i <= 4 * PeerPort.MAX_INBOUND; i++) {
+            Socket nonMember = dial(i);
+            nonMember.getOutputStream().write(frame(1));
+            int expected = i + 1;
+            await().pollInterval(Duration.ofMillis(1)).until(() -> received.get() == expected);
         }
+        member.getOutputStream().write(frame(2));
+        await().until(() -> received.get() == 4 * PeerPort.MAX_INBOUND + 2);
     }
 
     @Test
     void onlyMembersMaySendLargeFrames() throws IOException {
         int large = 2 * FrameMemory.MAX_NON_MEMBER_FRAME_BYTES;
-        try (Socket member = dial(MEMBER);
-                Socket nonMember = dial(1)) {
-            member.getOutputStream().write(frame(large));
-            await().until(() -> received.get() == 1);
-            nonMember.getOutputStream().write(frame(large), 0, large / 2);
-            nonMember.setSoTimeout(60_000);
-            assertThat(closesAfterKeepAlives(nonMember)).isTrue();
-            assertThat(received).hasValue(1);
+        Socket member = dial(MEMBER);
+        Socket nonMember = dial(1);
+        member.getOutputStream().write(frame(large));
+        await().until(() -> received.get() == 1);
+        nonMember.getOutputStream().write(frame(large), 0, large / 2);
+        nonMember.setSoTimeout(60_000);
+        assertThat(closesAfterKeepAlives(nonMember)).isTrue();
+        assertThat(received).hasValue(1);
+    }
+
+    /** A member's bulk connection begins with a large frame, and on a small heap only one fits the non-members' budget. */
+    @Test
+    void aMembersFirstFrameDoesNotNeedTheBudgetOfNonMembers() throws IOException {
+        int large = FrameMemory.MAX_NON_MEMBER_FRAME_BYTES;
+        long fitting = MemoryLimits.ofThisProcess().inboundFramesOfNonMembers() / large;
+        for (int i = 0; i <= fitting; i++) {
+            new DataOutputStream(dial(1).getOutputStream()).writeInt(large);
         }
+        await().until(() -> closed.contains(1L));
+        dial(MEMBER).getOutputStream().write(frame(large));
+        await().failFast(() -> closed.contains(MEMBER)).until(() -> lastFrameBytes == large);
     }
 
     private static boolean closesAfterKeepAlives(Socket socket) throws IOException {

@@ -1,7 +1,6 @@
 package io.raftqueue.internal.engine.net;
 
 import io.raftqueue.fuzz.FuzzTarget;
-import io.raftqueue.internal.base.wire.ByteParts;
 import io.raftqueue.internal.model.command.GoldenBytes;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
@@ -26,15 +25,9 @@ public final class PeerFuzzTargets {
                         messages, bytes -> PeerCodec.encode(PeerCodec.decode(bytes)), IllegalArgumentException.class),
                 "peer-frame",
                 () -> FuzzTarget.codec(
-                        messages.stream().map(PeerFuzzTargets::frame).toList(),
+                        messages.stream().map(FramesTest::frame).toList(),
                         PeerFuzzTargets::readFrame,
                         UncheckedIOException.class));
-    }
-
-    private static byte[] frame(byte[] payload) {
-        ByteBuffer frame = ByteBuffer.allocate(Frames.HEADER + payload.length);
-        Frames.writeHeader(frame, ByteParts.of(payload));
-        return frame.put(payload).array();
     }
 
     /** Half of the inputs get a valid checksum, or none would ever pass that check. */
@@ -49,7 +42,7 @@ public final class PeerFuzzTargets {
             if (in.read() >= 0) {
                 throw new IOException("trailing bytes after the frame");
             }
-            return frame(payload);
+            return FramesTest.frame(payload);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

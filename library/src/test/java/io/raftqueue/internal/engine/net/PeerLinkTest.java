@@ -45,16 +45,7 @@ class PeerLinkTest {
     @BeforeEach
     void open() throws IOException {
         member = new ServerSocket(0, 8, InetAddress.getLoopbackAddress());
-        link = new PeerLink(
-                Transport.DIRECT,
-                new HostPort("localhost", member.getLocalPort()),
-                1,
-                this::connect,
-                null,
-                false,
-                closed -> {},
-                clock::get);
-        link.start(Thread::start);
+        link = startLink(member, this::connect);
     }
 
     @AfterEach
@@ -62,6 +53,20 @@ class PeerLinkTest {
         link.close();
         link.awaitClosed(5_000);
         member.close();
+    }
+
+    private PeerLink startLink(ServerSocket to, PeerLink.SocketFactory connector) {
+        var address = new HostPort("localhost", to.getLocalPort());
+        var started = new PeerLink(Transport.DIRECT, address, 1, connector, null, false, closed -> {}, clock::get);
+        started.start(Thread::start);
+        return started;
+    }
+
+    private void assertNextConnectionBeginsWith(String text) throws IOException {
+        try (Socket socket = member.accept()) {
+            assertThat(FramesTest.readText(afterGreeting(socket.getInputStream())))
+                    .isEqualTo(text);
+        }
     }
 
     private SocketChannel connect(InetSocketAddress to, int timeoutMillis) throws IOException {
@@ -75,15 +80,7 @@ class PeerLinkTest {
         assumeTrue(InetAddress.getAllByName("localhost").length > 1, "localhost has one address");
         InetAddress second = InetAddress.getAllByName("localhost")[1];
         try (var there = new ServerSocket(0, 8, second)) {
-            PeerLink other = new PeerLink(
-                    Transport.DIRECT,
-                    new HostPort("localhost", there.getLocalPort()),
-                    1,
-                    this::connect,
-                    null,
-                    false,
-                    c -> {});
-            other.start(Thread::start);
+            PeerLink other = startLink(there, this::connect);
             there.setSoTimeout(30_000);
             send(other, new byte[] {1});
             there.accept().close();
@@ -147,16 +144,10 @@ class PeerLinkTest {
     @Test
     void reconnectResolvesHostAgainAndDeliversNextFrame() throws IOException {
         send(link, "first".getBytes(UTF_8));
-        try (Socket socket = member.accept()) {
-            assertThat(FramesTest.readText(afterGreeting(socket.getInputStream())))
-                    .isEqualTo("first");
-        }
+        assertNextConnectionBeginsWith("first");
         await().until(() -> !link.connected());
         send(link, "again".getBytes(UTF_8));
-        try (Socket socket = member.accept()) {
-            assertThat(FramesTest.readText(afterGreeting(socket.getInputStream())))
-                    .isEqualTo("again");
-        }
+        assertNextConnectionBeginsWith("again");
         assertThat(dialled.get(0)).isEqualTo(dialled.get(1)).isNotSameAs(dialled.get(1));
     }
 
@@ -216,21 +207,12 @@ class PeerLinkTest {
     @Test
     void connectIsRetriedAfterThreadExhaustion() throws Exception {
         AtomicInteger dials = new AtomicInteger();
-        PeerLink starved = new PeerLink(
-                Transport.DIRECT,
-                new HostPort("localhost", member.getLocalPort()),
-                1,
-                (to, timeoutMillis) -> {
-                    if (dials.getAndIncrement() == 0) {
-                        throw new OutOfMemoryError("unable to create native thread");
-                    }
-                    return SocketChannel.open(to);
-                },
-                null,
-                false,
-                closed -> {},
-                clock::get);
-        starved.start(Thread::start);
+        PeerLink starved = startLink(member, (to, timeoutMillis) -> {
+            if (dials.getAndIncrement() == 0) {
+                throw new OutOfMemoryError("unable to create native thread");
+            }
+            return SocketChannel.open(to);
+        });
         try {
             send(starved, "lost".getBytes(UTF_8));
             await().until(() -> dials.get() == 1);
@@ -238,10 +220,7 @@ class PeerLinkTest {
                 send(starved, "arrives".getBytes(UTF_8));
                 return starved.connected();
             });
-            try (Socket socket = member.accept()) {
-                assertThat(FramesTest.readText(afterGreeting(socket.getInputStream())))
-                        .isEqualTo("arrives");
-            }
+            assertNextConnectionBeginsWith("arrives");
         } finally {
             starved.close();
             starved.awaitClosed(5_000);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.internal.node.ClusterFixture;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -61,10 +62,7 @@ class SharedChannelTest {
     }
 
     private JChannel connect(int node, String unicast) throws Exception {
-        String xml = Stacks.withOnTop(Stacks.tcp(IntStream.rangeClosed(1, 3).map(cluster::port)), "<FORK/>");
-        JChannel main = Stacks.channel(xml.replace("UNICAST3", unicast), cluster.port(node));
-        applications.add(main);
-        return main.connect("application");
+        return channel(node, stackWith("<FORK/>").replace("UNICAST3", unicast)).connect("application");
     }
 
     private void startAll(String unicast) throws Exception {
@@ -154,7 +152,7 @@ class SharedChannelTest {
     void theApplicationsOwnRaftRunsAboveFork() throws Exception {
         List<ReplicatedStateMachine<String, String>> maps = new ArrayList<>();
         for (int node = 1; node <= 3; node++) {
-            JChannel main = channelWith(node, "<FORK/>" + stockRaft(node));
+            JChannel main = channel(node, stackWith("<FORK/>" + stockRaft(node)));
             maps.add(new ReplicatedStateMachine<>(main));
             var fork = new ForkChannel(main.connect("application"), "queue", "queue");
             cluster.start(node, builder -> builder.members(cluster.members()).jgroupsChannel(fork));
@@ -181,7 +179,7 @@ class SharedChannelTest {
 
     @Test
     void theApplicationsOwnRaftBelowForkIsRefusedWithTheRemedy() throws Exception {
-        JChannel main = channelWith(1, stockRaft(1) + "<FORK/>").connect("application");
+        JChannel main = channel(1, stackWith(stockRaft(1) + "<FORK/>")).connect("application");
         var fork = new ForkChannel(main, "queue", "queue");
 
         assertThatThrownBy(
@@ -189,8 +187,11 @@ class SharedChannelTest {
                 .hasMessageContainingAll("of jgroups-raft", "put FORK below them");
     }
 
-    private JChannel channelWith(int node, String protocols) throws Exception {
-        String xml = Stacks.withOnTop(Stacks.tcp(IntStream.rangeClosed(1, 3).map(cluster::port)), protocols);
+    private String stackWith(String protocols) throws IOException {
+        return Stacks.withOnTop(Stacks.tcp(IntStream.rangeClosed(1, 3).map(cluster::port)), protocols);
+    }
+
+    private JChannel channel(int node, String xml) throws Exception {
         JChannel main = Stacks.channel(xml, cluster.port(node));
         applications.add(main);
         return main;
