@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Matcher;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -90,11 +90,11 @@ class FuzzCampaignTest {
                 .as("%s found %s:%n%s", names, found, finding(outputFile))
                 .isZero();
         String output = Files.readString(outputFile, StandardCharsets.UTF_8);
-        Matcher done = last("#\\d+\\s+DONE\\s+cov: (\\d+) ft: \\d+ corp: \\d+", output);
+        MatchResult done = last("#\\d+\\s+DONE\\s+cov: (\\d+) ft: \\d+ corp: \\d+", output);
         assertThat(Integer.parseInt(done.group(1))).as("coverage of %s", names).isGreaterThan(10);
         System.out.printf("fuzz: %s%n", done.group().replaceAll("\\s+", " "));
         for (String name : names) {
-            Matcher tried = last("tried " + name + ": (\\d+) inputs, [0-9a-f]+", output);
+            MatchResult tried = last("tried " + name + ": (\\d+) inputs, [0-9a-f]+", output);
             System.out.printf("fuzz: %s, no finding%n", tried.group());
             assertThat(Integer.parseInt(tried.group(1)))
                     .as("inputs tried on %s, including the seeds", name)
@@ -152,15 +152,12 @@ class FuzzCampaignTest {
         return kept;
     }
 
-    private static Matcher last(String pattern, String output) {
-        Matcher matcher = Pattern.compile(pattern).matcher(output);
-        int start = -1;
-        while (matcher.find()) {
-            start = matcher.start();
-        }
-        assertThat(start).as("%s in Jazzer's output: %s", pattern, output).isNotNegative();
-        matcher.find(start);
-        return matcher;
+    private static MatchResult last(String pattern, String output) {
+        return Pattern.compile(pattern)
+                .matcher(output)
+                .results()
+                .reduce((earlier, later) -> later)
+                .orElseThrow(() -> new AssertionError("no " + pattern + " in Jazzer's output: " + output));
     }
 
     /** Returns Jazzer's report of a finding, or the end of its output. */

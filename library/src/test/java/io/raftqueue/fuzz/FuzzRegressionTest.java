@@ -1,7 +1,6 @@
 package io.raftqueue.fuzz;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assertions.fail;
 
 import io.raftqueue.internal.model.command.Mutations;
 import io.raftqueue.simulation.TestFiles;
@@ -11,7 +10,6 @@ import java.net.URL;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
@@ -42,26 +40,17 @@ class FuzzRegressionTest {
         assertThat(known).as("seeds of %s", name).isNotEmpty();
         for (byte[] seed : known) {
             target.accepts(seed); // loads classes before allocation is measured
-            assertThat(read(name, target, seed))
+            assertThat(Fuzzer.read(name, target, seed))
                     .as("a seed of %s is accepted", name)
                     .isTrue();
         }
         for (byte[] found : found(name)) {
-            read(name, target, found);
+            Fuzzer.read(name, target, found);
             known.add(found);
         }
         Random random = new Random(name.hashCode());
         for (int i = 0; i < MUTATIONS; i++) {
-            read(name, target, Mutations.mutated(known.get(random.nextInt(known.size())), random));
-        }
-    }
-
-    private static boolean read(String name, FuzzTarget target, byte[] input) {
-        try {
-            return Fuzzer.read(target, input);
-        } catch (RuntimeException | Error e) {
-            return fail(
-                    name + " on " + input.length + " bytes " + HexFormat.of().formatHex(input), e);
+            Fuzzer.read(name, target, Mutations.mutated(known.get(random.nextInt(known.size())), random));
         }
     }
 

@@ -36,11 +36,8 @@ public final class Fuzzer {
     public static void fuzzerInitialize() {
         for (String name : System.getProperty(TARGETS, "").split(",")) {
             Running running = new Running(name);
-            running.target
-                    .seeds()
-                    .forEach(
-                            running.target
-                                    ::accepts); // loads classes, so that this is not counted as the input's allocation
+            // Loads classes, so that this is not counted as the input's allocation.
+            running.target.seeds().forEach(running.target::accepts);
             RUNNING.add(running);
         }
     }
@@ -61,14 +58,7 @@ public final class Fuzzer {
     private static void read(Running running, byte[] input) {
         running.inputs++;
         running.crc.update(input);
-        try {
-            read(running.target, input);
-        } catch (RuntimeException | Error e) {
-            throw new AssertionError(
-                    running.name + " on " + input.length + " bytes "
-                            + HexFormat.of().formatHex(input),
-                    e);
-        }
+        read(running.name, running.target, input);
     }
 
     /** Returns the input in the corpus format for these targets. */
@@ -83,7 +73,16 @@ public final class Fuzzer {
     }
 
     /** Parses the input within the target's allocation limit; returns whether it was accepted. */
-    static boolean read(FuzzTarget target, byte[] input) {
+    static boolean read(String name, FuzzTarget target, byte[] input) {
+        try {
+            return readWithinLimit(target, input);
+        } catch (RuntimeException | Error e) {
+            throw new AssertionError(
+                    name + " on " + input.length + " bytes " + HexFormat.of().formatHex(input), e);
+        }
+    }
+
+    private static boolean readWithinLimit(FuzzTarget target, byte[] input) {
         ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
         long limit = target.maxAllocatedBytes(input.length);
         for (int attempt = 1; ; attempt++) {

@@ -2,16 +2,15 @@ package io.raftqueue.mutants;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.internal.base.platform.PortableFiles;
 import io.raftqueue.simulation.FreePorts;
 import java.io.ByteArrayOutputStream;
 import java.io.File;
 import java.io.IOException;
-import java.io.OutputStream;
-import java.io.StringWriter;
 import java.lang.reflect.Method;
-import java.net.URI;
 import java.net.URL;
 import java.net.URLClassLoader;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -21,12 +20,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import javax.tools.FileObject;
-import javax.tools.ForwardingJavaFileManager;
-import javax.tools.JavaCompiler;
-import javax.tools.JavaFileManager;
-import javax.tools.JavaFileObject;
-import javax.tools.SimpleJavaFileObject;
 import javax.tools.ToolProvider;
 import org.jspecify.annotations.Nullable;
 import org.junit.platform.engine.discovery.DiscoverySelectors;
@@ -44,25 +37,28 @@ public final class MutatedLibrary extends URLClassLoader {
     private static final Path SOURCES = Path.of("src/main/java/io/raftqueue/internal");
     private static final Path TEST_SOURCES = Path.of("src/test/java/io/raftqueue/internal");
 
-    private final Map<String, byte[]> changed = new HashMap<>();
+    /** Holds the mutated sources and their classes, which hide the original ones. */
+    private final Path directory;
 
     /** Replaces the text {@code from} in a source file with {@code to}. */
     public record Change(String file, String from, String to) {}
 
-    private MutatedLibrary(List<URL> classDirectories) {
+    private MutatedLibrary(Path directory, List<URL> classDirectories) {
         super(classDirectories.toArray(URL[]::new), MutatedLibrary.class.getClassLoader());
+        this.directory = directory;
     }
 
     public static MutatedLibrary with(List<Change> changes) throws IOException {
+        Map<String, String> texts = mutatedSources(changes);
+        Path directory = Files.createTempDirectory("mutant");
         String classPath = System.getProperty("java.class.path");
-        List<URL> classDirectories = new ArrayList<>();
+        List<URL> classDirectories = new ArrayList<>(List.of(directory.toUri().toURL()));
         for (String part : classPath.split(File.pathSeparator, -1)) {
             if (Files.isDirectory(Path.of(part))) {
                 classDirectories.add(Path.of(part).toUri().toURL());
             }
         }
-        var library = new MutatedLibrary(classDirectories);
-        Map<String, String> texts = mutatedSources(changes);
+        var library = new MutatedLibrary(directory, classDirectories);
         if (!texts.isEmpty()) {
             library.compile(texts, classPath);
         }
@@ -126,18 +122,21 @@ public final class MutatedLibrary extends URLClassLoader {
     }
 
     private void compile(Map<String, String> texts, String classPath) throws IOException {
-        JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
-        var diagnostics = new StringWriter();
-        try (var files = new InMemory(compiler.getStandardFileManager(null, null, null))) {
-            List<Source> sources = texts.entrySet().stream()
-                    .map(text -> new Source(text.getKey(), text.getValue()))
-                    .toList();
-            List<String> options = List.of("-cp", classPath, "-proc:none", "-nowarn", "-Xlint:none", "-parameters");
-            assertThat(compiler.getTask(diagnostics, files, null, options, null, sources)
-                            .call())
-                    .as(diagnostics::toString)
-                    .isTrue();
+        List<String> arguments = new ArrayList<>(List.of("-cp", classPath, "-d", directory.toString()));
+        arguments.addAll(List.of("-encoding", "UTF-8", "-proc:none", "-nowarn", "-Xlint:none", "-parameters"));
+        for (var text : texts.entrySet()) {
+            Path source = directory.resolve(Path.of(text.getKey() + ".java").getFileName());
+            arguments.add(Files.writeString(source, text.getValue()).toString());
         }
+        var errors = new ByteArrayOutputStream();
+        int exitCode = ToolProvider.getSystemJavaCompiler().run(null, null, errors, arguments.toArray(String[]::new));
+        assertThat(exitCode).as(errors.toString(StandardCharsets.UTF_8)).isZero();
+    }
+
+    @Override
+    public void close() throws IOException {
+        super.close();
+        PortableFiles.deleteTree(directory);
     }
 
     /**
@@ -187,48 +186,6 @@ public final class MutatedLibrary extends URLClassLoader {
         synchronized (getClassLoadingLock(name)) {
             Class<?> loaded = findLoadedClass(name);
             return loaded != null ? loaded : findClass(name);
-        }
-    }
-
-    @Override
-    protected Class<?> findClass(String name) throws ClassNotFoundException {
-        byte[] bytes = changed.get(name);
-        return bytes == null ? super.findClass(name) : defineClass(name, bytes, 0, bytes.length);
-    }
-
-    private static final class Source extends SimpleJavaFileObject {
-        private final String text;
-
-        Source(String file, String text) {
-            super(URI.create("string:///" + file + ".java"), Kind.SOURCE);
-            this.text = text;
-        }
-
-        @Override
-        public CharSequence getCharContent(boolean ignoreEncodingErrors) {
-            return text;
-        }
-    }
-
-    private final class InMemory extends ForwardingJavaFileManager<JavaFileManager> {
-        InMemory(JavaFileManager files) {
-            super(files);
-        }
-
-        @Override
-        public JavaFileObject getJavaFileForOutput(
-                Location location, String className, JavaFileObject.Kind kind, FileObject sibling) {
-            return new SimpleJavaFileObject(URI.create("mem:///" + className), kind) {
-                @Override
-                public OutputStream openOutputStream() {
-                    return new ByteArrayOutputStream() {
-                        @Override
-                        public void close() {
-                            changed.put(className, toByteArray());
-                        }
-                    };
-                }
-            };
         }
     }
 }

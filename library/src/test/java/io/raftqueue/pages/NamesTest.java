@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -106,11 +105,8 @@ class NamesTest {
     @Test
     void everyClassInPackageInfoExists() throws Exception {
         List<Page> descriptions = new ArrayList<>();
-        try (Stream<Path> files = Files.walk(Page.ROOT.resolve("library/src/main/java"))) {
-            for (Path file :
-                    files.filter(each -> each.endsWith("package-info.java")).toList()) {
-                descriptions.add(Page.of(Page.ROOT.relativize(file).toString()));
-            }
+        for (Path file : TestFiles.below(Page.ROOT.resolve("library/src/main/java"), "package-info.java")) {
+            descriptions.add(Page.of(Page.ROOT.relativize(file).toString()));
         }
         Map<String, String> classes = matches(CODE_IN_JAVADOC, descriptions);
         classes.keySet().removeIf(NamesTest::isClass);
@@ -126,13 +122,11 @@ class NamesTest {
         List<String> actual = new ArrayList<>();
         for (String module : List.of("library", "library/spring-boot-starter", "server-launcher")) {
             Path root = Page.ROOT.resolve(module).resolve("src/main/java");
-            try (Stream<Path> files = Files.walk(root)) {
-                files.filter(file -> file.endsWith("package-info.java"))
-                        .map(file -> root.relativize(file.getParent()).toString())
-                        .map(folder -> folder.replaceAll("[/\\\\]", "."))
-                        .map(name -> name.replaceFirst("^io\\.raftqueue\\.(?=internal|server|spring)", ""))
-                        .forEach(actual::add);
-            }
+            TestFiles.below(root, "package-info.java").stream()
+                    .map(file -> root.relativize(file.getParent()).toString())
+                    .map(folder -> folder.replaceAll("[/\\\\]", "."))
+                    .map(name -> name.replaceFirst("^io\\.raftqueue\\.(?=internal|server|spring)", ""))
+                    .forEach(actual::add);
         }
         assertThat(packages).containsExactlyInAnyOrderElementsOf(actual);
     }

@@ -106,21 +106,21 @@ class TablesTest {
     @Test
     void everyHttpRouteIsDocumented() throws Exception {
         Map<String, Set<String>> page = new HashMap<>();
-        for (String heading : List.of(
-                "## Comments",
-                "## Messages and queues",
-                "## Topics",
-                "## Workers",
-                "## Dead letters",
-                "## Outcomes",
-                "## Administration")) {
-            for (List<String> row : Page.of("server-launcher/docs/http-api.md").tables(heading)) {
-                for (String request : Page.code(row.get(0))) {
-                    if (request.matches("(GET|POST|PUT|DELETE) /.*")) {
-                        String path = request.replaceFirst(".* ", "").replaceAll("\\{\\w+}", "{}");
-                        page.computeIfAbsent(path, each -> new TreeSet<>())
-                                .add(request.replaceFirst(" .*", "").toLowerCase(Locale.ROOT));
-                    }
+        List<List<String>> rows = Page.of("server-launcher/docs/http-api.md")
+                .tables(
+                        "## Comments",
+                        "## Messages and queues",
+                        "## Topics",
+                        "## Workers",
+                        "## Dead letters",
+                        "## Outcomes",
+                        "## Administration");
+        for (List<String> row : rows) {
+            for (String request : Page.code(row.get(0))) {
+                if (request.matches("(GET|POST|PUT|DELETE) /.*")) {
+                    String path = request.replaceFirst(".* ", "").replaceAll("\\{\\w+}", "{}");
+                    page.computeIfAbsent(path, each -> new TreeSet<>())
+                            .add(request.replaceFirst(" .*", "").toLowerCase(Locale.ROOT));
                 }
             }
         }

@@ -9,12 +9,6 @@ import org.slf4j.LoggerFactory;
 
 /** Captures the errors that jgroups-raft prints instead of throwing. */
 final class StderrCapture {
-    /** The code to run while output is captured. */
-    @FunctionalInterface
-    interface Work {
-        void run() throws Exception;
-    }
-
     private StderrCapture() {}
 
     private static Logger logger(String name) {
@@ -22,7 +16,7 @@ final class StderrCapture {
     }
 
     /** Runs the work and returns what it printed to standard error. */
-    static String run(Work work) throws Exception {
+    static String run(Proof.Check work) throws Exception {
         Logger[] loggers = {logger("org.jgroups"), logger("io.raftqueue.stock"), logger("com.tngtech")};
         for (Logger logger : loggers) {
             logger.setLevel(Level.OFF);

@@ -1,5 +1,9 @@
 package io.raftqueue.stock;
 
+import static io.raftqueue.stock.StockServer.A;
+import static io.raftqueue.stock.StockServer.B;
+import static io.raftqueue.stock.StockServer.C;
+import static io.raftqueue.stock.StockServer.MEMBERS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -10,7 +14,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.jgroups.Address;
 import org.jgroups.BytesMessage;
 import org.jgroups.Event;
 import org.jgroups.Message;
@@ -23,11 +26,6 @@ import org.jgroups.util.Util;
 
 /** Reproduces rows S1 to S11 on jgroups-raft: defects visible to callers and operators. */
 final class StockClients {
-    private static final String[] MEMBERS = {"a", "b", "c"};
-    private static final Address A = StockServer.address("a");
-    private static final Address B = StockServer.address("b");
-    private static final Address C = StockServer.address("c");
-
     private StockClients() {}
 
     /** The REDIRECT protocol on top of a test server. Records the messages that it sends. */

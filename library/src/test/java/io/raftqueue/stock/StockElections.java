@@ -1,5 +1,9 @@
 package io.raftqueue.stock;
 
+import static io.raftqueue.stock.StockServer.A;
+import static io.raftqueue.stock.StockServer.B;
+import static io.raftqueue.stock.StockServer.C;
+import static io.raftqueue.stock.StockServer.MEMBERS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -21,11 +25,6 @@ import org.jgroups.protocols.raft.RAFT;
 
 /** Reproduces rows E1 to E14 on jgroups-raft. Each method passes if the defect occurs, and describes it. */
 final class StockElections {
-    private static final String[] MEMBERS = {"a", "b", "c"};
-    private static final Address A = StockServer.address("a");
-    private static final Address B = StockServer.address("b");
-    private static final Address C = StockServer.address("c");
-
     private StockElections() {}
 
     /**
@@ -44,6 +43,16 @@ final class StockElections {
         }.setSrc(A).putHeader(raftId, new AppendEntriesRequest(A, 1, 0, 0, 1, 0));
     }
 
+    /** Runs a round in which the candidate gets its own vote and that of one other server. */
+    private static void campaign(StockServer candidate, StockServer voter) {
+        candidate.election.whileVoting = () -> {
+            candidate.deliverTo(voter, candidate);
+            voter.deliverTo(candidate);
+            candidate.deliverTo(candidate);
+        };
+        candidate.election.vote();
+    }
+
     static String voteRacesWithAck(Path directory) throws Exception {
         StockServer a = new StockServer("a", MEMBERS).leads(1);
         StockServer b = new StockServer("b", MEMBERS);
@@ -56,12 +65,7 @@ final class StockElections {
         c.createNewTerm(); // the term that a led
 
         b.receive(append(a.getId(), () -> {
-            c.election.whileVoting = () -> {
-                c.deliverTo(b, c);
-                b.deliverTo(c);
-                c.deliverTo(c);
-            };
-            c.election.vote();
+            campaign(c, b);
         }));
         b.pump();
         b.deliverTo(a);
@@ -100,12 +104,7 @@ final class StockElections {
         List<Message> late = List.copyOf(b.sent);
         b.sent.clear();
         c.createNewTerm();
-        c.election.whileVoting = () -> {
-            c.deliverTo(b, c);
-            b.deliverTo(c);
-            c.deliverTo(c);
-        };
-        c.election.vote();
+        campaign(c, b);
         a.election.whileVoting = () -> {
             a.deliverTo(a);
             a.deliverTo(a);

@@ -1,11 +1,13 @@
 package io.raftqueue.stock;
 
+import static io.raftqueue.stock.StockServer.B;
+import static io.raftqueue.stock.StockServer.C;
+import static io.raftqueue.stock.StockServer.MEMBERS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import org.awaitility.Awaitility;
-import org.jgroups.Address;
 import org.jgroups.Event;
 import org.jgroups.Message;
 import org.jgroups.View;
@@ -17,10 +19,6 @@ import org.jgroups.stack.Protocol;
  * fails, the defect has been fixed and its row can be removed.
  */
 final class StockReplication {
-    private static final String[] MEMBERS = {"a", "b", "c"};
-    private static final Address B = StockServer.address("b");
-    private static final Address C = StockServer.address("c");
-
     private StockReplication() {}
 
     static String readCommitsWithoutAMajority(Path directory) throws Exception {

@@ -8,6 +8,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongConsumer;
 import org.jgroups.Address;
 import org.jgroups.Event;
 import org.jgroups.Message;
@@ -39,16 +40,17 @@ final class StockServer extends RAFT {
         StockServer.class.getClassLoader().setPackageAssertionStatus("org.jgroups", false);
     }
 
-    /** Notified when the server becomes leader. */
-    interface Listener {
-        void leads(long term);
-    }
+    static final String[] MEMBERS = {"a", "b", "c"};
+    static final Address A = address("a");
+    static final Address B = address("b");
+    static final Address C = address("c");
 
-    final String name;
     final List<Message> sent = new ArrayList<>();
     final NumberListStateMachine state = new NumberListStateMachine();
     final StockElection election;
-    Listener listener = term -> {};
+
+    /** Gets the term when the server becomes leader. */
+    LongConsumer listener = term -> {};
 
     StockServer(String name, String... members) throws Exception {
         this(name, 1, new IdealLog(), members);
@@ -56,7 +58,6 @@ final class StockServer extends RAFT {
 
     /** Starts from the given log. Each start gets a new address, as in JGroups. */
     StockServer(String name, int startedTimes, Log log, String... members) throws Exception {
-        this.name = name;
         setId(RAFT_ID);
         local_addr = address(name, startedTimes);
         raftId(name);
@@ -115,7 +116,7 @@ final class StockServer extends RAFT {
         boolean led = impl() instanceof org.jgroups.protocols.raft.Leader;
         super.changeRole(role);
         if (role == Role.Leader && !led && listener != null) {
-            listener.leads(currentTerm());
+            listener.accept(currentTerm());
         }
         return this;
     }
