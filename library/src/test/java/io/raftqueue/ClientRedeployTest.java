@@ -6,14 +6,9 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
-import java.io.File;
+import io.raftqueue.simulation.ClassPaths;
 import java.lang.ref.WeakReference;
-import java.net.URL;
-import java.net.URLClassLoader;
 import java.nio.LongBuffer;
-import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -42,14 +37,8 @@ class ClientRedeployTest {
 
     @SuppressWarnings("unchecked")
     private static WeakReference<ClassLoader> deploy(String server) throws Exception {
-        List<URL> classPath = new ArrayList<>();
-        for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
-            // The application would have to stop Logback, and a client works without the jars of JGroups.
-            if (!Path.of(entry).getFileName().toString().matches("(logback|jgroups)-.*\\.jar")) {
-                classPath.add(Path.of(entry).toUri().toURL());
-            }
-        }
-        try (var loader = new URLClassLoader(classPath.toArray(URL[]::new), ClassLoader.getPlatformClassLoader())) {
+        // The application would have to stop Logback, and a client works without the jars of JGroups.
+        try (var loader = ClassPaths.without("(logback|jgroups)-.*\\.jar")) {
             assertThatThrownBy(() -> loader.loadClass("org.jgroups.JChannel"))
                     .isInstanceOf(ClassNotFoundException.class);
             Object application = loader.loadClass(Application.class.getName())

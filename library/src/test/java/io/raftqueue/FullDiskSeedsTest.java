@@ -7,8 +7,6 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.SmallDisk;
 import java.io.IOException;
-import java.nio.file.FileStore;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -190,8 +188,7 @@ class FullDiskSeedsTest {
     private long usedBytes() throws IOException {
         long most = 0;
         for (SmallDisk disk : disks) {
-            FileStore store = Files.getFileStore(disk.mountPoint());
-            most = Math.max(most, store.getTotalSpace() - store.getUsableSpace());
+            most = Math.max(most, disk.totalBytes() - disk.usableBytes());
         }
         return most;
     }

@@ -6,15 +6,15 @@ import static org.awaitility.Awaitility.await;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.engine.replica.LoggedLines;
 import io.raftqueue.simulation.FreePorts;
+import io.raftqueue.simulation.Resources;
 import io.raftqueue.simulation.SmallDisk;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -32,31 +32,24 @@ class HalfFullFollowerTest {
     @TempDir
     Path directory;
 
+    @AutoClose
+    private final Resources resources = new Resources();
+
     private final List<SmallDisk> disks = new ArrayList<>();
     private final RaftNode[] nodes = new RaftNode[3];
     private final String[] members = IntStream.range(0, 3)
             .mapToObj(i -> "n" + i + "=127.0.0.1:" + FreePorts.one())
             .toArray(String[]::new);
 
-    @AfterEach
-    void stop() throws IOException {
-        for (int i = 0; i < disks.size(); i++) {
-            if (nodes[i] != null) {
-                nodes[i].close();
-            }
-            disks.get(i).close();
-        }
-    }
-
     private void start(int node) {
-        nodes[node] = RaftNode.builder()
+        nodes[node] = resources.add(RaftNode.builder()
                 .id("n" + node)
                 .directory(disks.get(node).mountPoint().resolve("data"))
                 .members(members)
                 .electionTimeout(Duration.ofSeconds(3))
                 .timeout(PATIENCE)
                 .jmx(false)
-                .start();
+                .start());
     }
 
     private RaftQueue<byte[]> queue(int node, String name) {
@@ -72,7 +65,8 @@ class HalfFullFollowerTest {
     @Test
     void followerCatchesUpWithoutASecondCopy() throws Exception {
         for (int i = 0; i < nodes.length; i++) {
-            disks.add(SmallDisk.mountOrSkip(SmallDisk.Kind.TMPFS, directory.resolve("n" + i), DISK_MEGABYTES));
+            var disk = SmallDisk.mountOrSkip(SmallDisk.Kind.TMPFS, directory.resolve("n" + i), DISK_MEGABYTES);
+            disks.add(resources.add(disk));
             start(i);
         }
         for (int i = 0; i < BACKLOG; i++) {

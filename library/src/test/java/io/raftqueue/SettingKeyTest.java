@@ -15,19 +15,13 @@ import org.junit.jupiter.api.Test;
 
 class SettingKeyTest {
 
-    private static final Map<Type, Object> SAMPLES = Map.of(
-            Long.class,
-            5_000_000_000L,
-            Integer.class,
-            7,
-            Boolean.class,
-            true,
-            String.class,
-            "failed",
-            Duration.class,
-            Duration.ofMillis(90_500),
-            RateLimit.class,
-            new RateLimit(3, Duration.ofSeconds(7)));
+    private static final Map<Type, Object> SAMPLES = Map.ofEntries(
+            Map.entry(Long.class, 5_000_000_000L),
+            Map.entry(Integer.class, 7),
+            Map.entry(Boolean.class, true),
+            Map.entry(String.class, "failed"),
+            Map.entry(Duration.class, Duration.ofMillis(90_500)),
+            Map.entry(RateLimit.class, new RateLimit(3, Duration.ofSeconds(7))));
 
     @Test
     @SuppressWarnings("unchecked") // the sample has the declared type

@@ -106,17 +106,15 @@ class SharedCapacityTest {
                     .hasMessageContainingAll("mostly for idempotency keys", "Shorten its deduplicationWindow")
                     .hasMessageNotContaining("purge");
             fill(hooks, SendOptions.none());
-            await().atMost(WAIT)
-                    .untilAsserted(() -> assertThat(get(http, "/overview"))
-                            .contains("heap-short", "queue-sends-refused", "subscriber-blocks", "deduplicationWindow")
-                            .doesNotContainIgnoringCase("purge"));
+            await().untilAsserted(() -> assertThat(get(http, "/overview"))
+                    .contains("heap-short", "queue-sends-refused", "subscriber-blocks", "deduplicationWindow")
+                    .doesNotContainIgnoringCase("purge"));
             long messages = hooks.size();
 
             hooks.changeSettings(Map.of("deduplicationWindow", "1ms"));
 
-            await().atMost(WAIT)
-                    .untilAsserted(() -> assertThat(get(http, "/overview"))
-                            .doesNotContain("heap-short", "queue-sends-refused", "subscriber-blocks"));
+            await().untilAsserted(() -> assertThat(get(http, "/overview"))
+                    .doesNotContain("heap-short", "queue-sends-refused", "subscriber-blocks"));
             hooks.send("x", SendOptions.none().key("new"));
             assertThat(hooks.size()).isEqualTo(messages + 1);
         }
@@ -149,7 +147,7 @@ class SharedCapacityTest {
             jobs.purge();
             fill(jobs, large);
             String culprit = ": tenant large of queue jobs takes";
-            await().atMost(WAIT).untilAsserted(() -> {
+            await().untilAsserted(() -> {
                 assertThat((String) attribute("type=Node", "Alerts")).contains(culprit);
                 assertThat(((String[]) attribute("type=Node", "Queues"))[1]).startsWith("jobs");
                 assertThat((long) attribute("type=Queue,name=jobs", "HeapBytes"))

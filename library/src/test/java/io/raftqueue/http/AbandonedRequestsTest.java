@@ -10,7 +10,6 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.internal.http.server.Limits;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.node.InMemoryReplica;
 import io.raftqueue.internal.node.SingleNodeFixture;
@@ -134,9 +133,7 @@ class AbandonedRequestsTest {
             await().until(() -> replica.heldCommands() == 1 || http.inFlightCount() == 0);
             assertThat(http.inFlightCount()).isEqualTo(1);
             replica.release();
-            RawHttp.RawResponse response = halfClosed.read();
-            assertThat(response.status()).isEqualTo(408);
-            assertThat(response.text()).contains("urn:raftqueue:not-applied:hung-up", "nothing was removed");
+            assertStatus(408, halfClosed.read(), "urn:raftqueue:not-applied:hung-up", "nothing was removed");
         }
         assertAllAreReady();
     }
@@ -148,13 +145,7 @@ class AbandonedRequestsTest {
                 .send(new EncodedMessage(0, larger, "application/octet-stream", Map.of(), Instant.EPOCH, null));
         replica.holdOnly(Command.PutBack.class);
         try (var shortTimeout = serve(node)
-                        .tuned(l -> new Limits(
-                                l.bodyBytes(),
-                                l.bodyMemory(),
-                                l.requests(),
-                                l.connections(),
-                                l.bodyTimeout(),
-                                Duration.ofMillis(300)))
+                        .tuned(Tuning.responseTimeout(Duration.ofMillis(300)))
                         .start();
                 RawHttp unused = RawHttp.begin(shortTimeout.address(), "POST /queues/large/receive")) {
             await().until(() -> replica.heldCommands() == 1);

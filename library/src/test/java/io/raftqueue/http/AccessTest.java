@@ -21,9 +21,10 @@ import io.raftqueue.internal.http.auth.AccessControl;
 import io.raftqueue.internal.http.server.Routes;
 import io.raftqueue.simulation.Proxies;
 import io.raftqueue.simulation.Resources;
+import io.raftqueue.simulation.SystemCommand;
+import io.raftqueue.simulation.Threads;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,6 +36,7 @@ import java.util.Locale;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AutoClose;
@@ -207,9 +209,7 @@ class AccessTest {
         assertThat(request("rq_wrong", "POST /queues/orders/messages", "hello").text())
                 .contains("this token is not in the access file");
         RawHttp.RawResponse other = request(shop, "POST /queues/mails/messages", "hello");
-        assertStatus(403, other);
-        assertThat(other.text())
-                .contains("needs role send for queue \\\"mails\\\", and client shop has only: send orders*");
+        assertStatus(403, other, "needs role send for queue \\\"mails\\\", and client shop has only: send orders*");
         assertThat(orders.size()).isZero();
         assertStatus(201, request(shop, "POST /queues/orders/messages", "hello"));
     }
@@ -258,8 +258,7 @@ class AccessTest {
         String origin = "Origin: https://queue.example";
         assertStatus(201, request(ops, "PUT /queues/mails", "{}", origin, "Sec-Fetch-Site: same-origin"));
         RawHttp.RawResponse unknown = request(ops, "PUT /queues/mails", "{}", origin);
-        assertStatus(403, unknown);
-        assertThat(unknown.text()).contains("the proxy in front of this server must forward the Host header");
+        assertStatus(403, unknown, "the proxy in front of this server must forward the Host header");
     }
 
     @Test
@@ -314,9 +313,7 @@ class AccessTest {
             await().until(() -> http.inFlightCount() == 2);
             String before = Files.readString(file);
             Files.writeString(file, before.replaceFirst("worker", "# worker"));
-            RawHttp.RawResponse revoked = waiting.get();
-            assertStatus(401, revoked);
-            assertThat(revoked.text()).contains("revoked");
+            assertStatus(401, waiting.get(), "revoked");
             assertThat(staying).isNotDone();
             orders.send("for the other");
             assertThat(staying.get().text()).contains("for the other");
@@ -343,9 +340,7 @@ class AccessTest {
         try {
             await().until(() -> http.inFlightCount() == 1);
             Files.writeString(file, "# nobody\n");
-            RawHttp.RawResponse revoked = backup.get(20, TimeUnit.SECONDS);
-            assertStatus(401, revoked);
-            assertThat(revoked.text()).contains("revoked");
+            assertStatus(401, backup.get(20, TimeUnit.SECONDS), "revoked");
         } finally {
             snapshot.countDown();
         }
@@ -359,8 +354,7 @@ class AccessTest {
         Path pipe = Files.createFile(file.resolveSibling("pipe"));
         var accessControl = new AccessControl(new CurrentAccess(pipe), null, false);
         Files.delete(pipe);
-        assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor())
-                .isZero();
+        SystemCommand.run("mkfifo", pipe.toString());
         var stalled = CompletableFuture.runAsync(() -> accessControl.refresh(node));
         try (OutputStream writer = Files.newOutputStream(pipe)) { // returns once the first refresh has opened it
             CompletableFuture.runAsync(() -> accessControl.refresh(node)).get(20, TimeUnit.SECONDS);
@@ -429,14 +423,8 @@ class AccessTest {
         }
     }
 
-    private CompletableFuture<RawHttp.RawResponse> requestAsync(String token, String line, String body) {
-        return CompletableFuture.supplyAsync(() -> {
-            try {
-                return request(token, line, body);
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
-        });
+    private Future<RawHttp.RawResponse> requestAsync(String token, String line, String body) {
+        return Threads.runOnNewThread(() -> request(token, line, body));
     }
 
     @Test

@@ -10,19 +10,16 @@ import com.microsoft.playwright.Playwright;
 import com.microsoft.playwright.assertions.PlaywrightAssertions;
 import com.microsoft.playwright.options.ColorScheme;
 import io.raftqueue.simulation.Prerequisites;
-import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.stream.Stream;
 
 /** The locally installed Chromium in headless mode, restricted to localhost. */
 final class Chromium implements AutoCloseable {
@@ -39,11 +36,7 @@ final class Chromium implements AutoCloseable {
     private final Browser browser;
 
     Chromium() {
-        Path program = Stream.of(System.getenv("PATH").split(File.pathSeparator))
-                .map(directory -> Path.of(directory, "chromium"))
-                .filter(Files::isExecutable)
-                .findFirst()
-                .orElseGet(() -> Prerequisites.missing("chromium on the PATH"));
+        Path program = Path.of(Prerequisites.executable("chromium"));
         playwright = Playwright.create(
                 new Playwright.CreateOptions().setEnv(Map.of("PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD", "1")));
         PlaywrightAssertions.setDefaultAssertionTimeout(TIMEOUT_MILLIS);
@@ -60,8 +53,7 @@ final class Chromium implements AutoCloseable {
     }
 
     Page open(String url, int width, ColorScheme colors) {
-        return open(
-                url, new Browser.NewContextOptions().setViewportSize(width, 800).setColorScheme(colors));
+        return open(url, options(width, colors));
     }
 
     /**
@@ -69,12 +61,11 @@ final class Chromium implements AutoCloseable {
      * script.
      */
     Page openWithoutCsp(String url, int width, ColorScheme colors) {
-        return open(
-                url,
-                new Browser.NewContextOptions()
-                        .setViewportSize(width, 800)
-                        .setColorScheme(colors)
-                        .setBypassCSP(true));
+        return open(url, options(width, colors).setBypassCSP(true));
+    }
+
+    private static Browser.NewContextOptions options(int width, ColorScheme colors) {
+        return new Browser.NewContextOptions().setViewportSize(width, 800).setColorScheme(colors);
     }
 
     private Page open(String url, Browser.NewContextOptions options) {

@@ -7,7 +7,6 @@ import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftNodeBuilder;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.internal.http.server.Limits;
 import io.raftqueue.simulation.FreePorts;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -34,33 +33,22 @@ import org.junit.jupiter.api.io.TempDir;
 class ClientDisconnectTest {
     /** How a client disconnects. It reads nothing afterwards. */
     private enum Disconnect {
-        CLOSE {
-            @Override
-            void disconnect(RawHttp client) throws IOException {
-                client.close();
-            }
-        },
-        RESET {
-            @Override
-            void disconnect(RawHttp client) throws IOException {
-                client.socket.setSoLinger(true, 0);
-                client.close();
-            }
-        },
-        HALF_CLOSE_THEN_CLOSE {
-            @Override
-            void disconnect(RawHttp client) throws IOException {
-                client.socket.shutdownOutput();
-                client.close();
-            }
-        },
+        CLOSE,
+        RESET,
+        HALF_CLOSE_THEN_CLOSE,
         /** Leaves the connection open, like a machine that has lost power. */
-        SILENCE {
-            @Override
-            void disconnect(RawHttp client) {}
-        };
+        SILENCE;
 
-        abstract void disconnect(RawHttp client) throws IOException;
+        void disconnect(RawHttp client) throws IOException {
+            if (this == RESET) {
+                client.socket.setSoLinger(true, 0);
+            } else if (this == HALF_CLOSE_THEN_CLOSE) {
+                client.socket.shutdownOutput();
+            }
+            if (this != SILENCE) {
+                client.close();
+            }
+        }
     }
 
     /** A silent client cannot be detected until it fails to read a response. */
@@ -105,8 +93,7 @@ class ClientDisconnectTest {
     private void standalone(Duration responseTimeout) {
         nodes.add(RaftNode.temporary());
         http = serve(nodes.get(0))
-                .tuned(l -> new Limits(
-                        l.bodyBytes(), l.bodyMemory(), l.requests(), l.connections(), l.bodyTimeout(), responseTimeout))
+                .tuned(Tuning.responseTimeout(responseTimeout))
                 .start();
     }
 

@@ -24,7 +24,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -36,36 +36,30 @@ import org.junit.jupiter.api.io.TempDir;
  * nothing.
  */
 @Timeout(60)
-class ClientInServiceTest {
+class ClientInServiceTest extends ServedNodeFixture {
     private static final Duration SHORT_TIMEOUT = Duration.ofMillis(300);
 
     @TempDir
     static Path directory;
 
-    private static RaftNode node;
-    private static HttpAdapter http;
+    @AutoClose
+    private static HttpAdapter https;
+
     private static String token;
 
     @BeforeAll
     static void serve() throws Exception {
-        node = RaftNode.temporary();
         Path access = directory.resolve("access.txt");
         token = AccessFile.addToken(access, "shop", List.of("send,receive", "orders"));
-        http = Https.builder(node).access(access).start();
-    }
-
-    @AfterAll
-    static void close() {
-        http.close();
-        node.close();
+        https = Https.builder(node).access(access).start();
     }
 
     private static RaftQueueClientBuilder client() {
-        return RaftQueueClient.builder().to("https://" + http.address());
+        return RaftQueueClient.builder().to("https://" + https.address());
     }
 
     private static Path authority(TestAuthority authority) {
-        return TestAuthority.write(directory.resolve("ca.pem"), TestAuthority.pem(authority.certificate));
+        return authority.writeCertificate(directory.resolve("ca.pem"));
     }
 
     private static RaftQueueClientBuilder authenticated() {
@@ -97,8 +91,7 @@ class ClientInServiceTest {
                         .bootstrap()
                         .maxMessageBytes(100)
                         .start();
-                HttpAdapter server =
-                        HttpAdapter.builder(small).address("localhost:0").start();
+                HttpAdapter server = Loopback.serve(small);
                 RaftQueueClient client = RaftQueueClient.builder()
                         .to(server.address())
                         .maxMessageBytes(100)
@@ -138,10 +131,7 @@ class ClientInServiceTest {
 
     @Test
     void serverWithoutHttpsIsExplained() {
-        try (HttpAdapter plain =
-                HttpAdapter.builder(node).address("localhost:0").start()) {
-            assertNothingIsSent(RaftQueueClient.builder().to("https://" + plain.address()), "http://");
-        }
+        assertNothingIsSent(RaftQueueClient.builder().to("https://" + http.address()), "http://");
     }
 
     @Test

@@ -8,10 +8,11 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.node.SingleNodeFixture;
+import io.raftqueue.simulation.Resources;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -21,20 +22,15 @@ class ClientIsolationTest {
     /** Shorter than the 8 s after which a client repeats its long poll anyway. */
     private static final Duration SHORT = Duration.ofSeconds(6);
 
-    private final SingleNodeFixture first = new SingleNodeFixture();
-    private final SingleNodeFixture second = new SingleNodeFixture();
-    private final HttpAdapter firstHttp = first.serve();
-    private final HttpAdapter secondHttp = second.serve();
-    private final RaftQueueClient client = RaftQueueClient.builder()
-            .to(firstHttp.address(), secondHttp.address())
-            .open();
+    @AutoClose
+    private final Resources resources = new Resources();
 
-    @AfterEach
-    void close() {
-        client.close();
-        first.close();
-        second.close();
-    }
+    private final SingleNodeFixture first = resources.add(new SingleNodeFixture());
+    private final SingleNodeFixture second = resources.add(new SingleNodeFixture());
+    private final HttpAdapter firstHttp = first.serve();
+    private final RaftQueueClient client = resources.add(RaftQueueClient.builder()
+            .to(firstHttp.address(), second.serve().address())
+            .open());
 
     /** The servers share no state, so a failover after a slow response would change what a client sees. */
     private RaftQueueClient clientOfFirst() {

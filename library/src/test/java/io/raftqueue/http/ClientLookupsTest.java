@@ -12,7 +12,6 @@ import io.raftqueue.SendOptions;
 import io.raftqueue.Subscription;
 import io.raftqueue.TestNodes;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.internal.http.server.Limits;
 import io.raftqueue.internal.model.backend.HeaderSizes;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.CommandBatch;
@@ -25,6 +24,7 @@ import io.raftqueue.internal.model.command.StoredState;
 import io.raftqueue.internal.model.protocol.ClientRequest;
 import io.raftqueue.internal.model.protocol.CommandChecks;
 import io.raftqueue.internal.model.protocol.ProtocolResponse;
+import io.raftqueue.simulation.Resources;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -38,7 +38,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -48,30 +48,20 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ClientLookupsTest {
     private static final int MEMORY = 1 << 20;
 
-    private final RaftNode node = TestNodes.temporary();
-    private final Socket slowReader = new Socket();
+    @AutoClose
+    private final Resources resources = new Resources();
+
+    private final RaftNode node = resources.add(TestNodes.temporary());
     private HttpAdapter http;
 
     @BeforeEach
     void start() throws InterruptedException {
         node.awaitReady(Duration.ofSeconds(30));
-        http = HttpAdapter.builder(node)
+        var tuning = Tuning.bodyMemory(MEMORY).andThen(Tuning.responseTimeout(Duration.ofMinutes(5)));
+        http = resources.add(HttpAdapter.builder(node)
                 .address("127.0.0.1:0")
-                .tuned(limits -> new Limits(
-                        limits.bodyBytes(),
-                        MEMORY,
-                        limits.requests(),
-                        limits.connections(),
-                        limits.bodyTimeout(),
-                        Duration.ofMinutes(5)))
-                .start();
-    }
-
-    @AfterEach
-    void stop() throws IOException {
-        slowReader.close();
-        http.close();
-        node.close();
+                .tuned(tuning::apply)
+                .start());
     }
 
     @Test
@@ -217,6 +207,7 @@ class ClientLookupsTest {
     /** Returns once the server holds the response. */
     private void requestWithoutReading(String path) throws IOException {
         URI server = URI.create("http://" + http.address());
+        Socket slowReader = resources.add(new Socket());
         slowReader.setReceiveBufferSize(4_096);
         slowReader.connect(new InetSocketAddress(server.getHost(), server.getPort()));
         String request = "GET " + path + " HTTP/1.1\r\nHost: localhost\r\n\r\n";

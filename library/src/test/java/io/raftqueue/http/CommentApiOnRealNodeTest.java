@@ -13,13 +13,9 @@ import org.junit.jupiter.api.Test;
 @Tag("slow")
 class CommentApiOnRealNodeTest extends CommentApiTest {
     @Override
-    RaftNode startNode() {
+    RaftNode startNode() throws InterruptedException {
         RaftNode node = TestNodes.temporary();
-        try {
-            node.awaitReady(Duration.ofSeconds(60));
-        } catch (InterruptedException e) {
-            throw new IllegalStateException(e);
-        }
+        node.awaitReady(Duration.ofSeconds(60));
         return node;
     }
 

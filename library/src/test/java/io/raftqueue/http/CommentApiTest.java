@@ -3,6 +3,7 @@ package io.raftqueue.http;
 import static io.raftqueue.http.RawHttp.assertStatus;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.raftqueue.RaftNode;
 import io.raftqueue.internal.http.json.Json;
 import io.raftqueue.internal.node.SingleNodeFixture;
@@ -25,14 +26,14 @@ class CommentApiTest {
     private RaftNode node;
     HttpAdapter http;
 
-    RaftNode startNode() {
+    RaftNode startNode() throws InterruptedException {
         var fixture = SingleNodeFixture.forLargeMessages();
         fixture.replica.status = SampleStatus.LEADER;
         return fixture.node;
     }
 
     @BeforeEach
-    void start() {
+    void start() throws InterruptedException {
         node = startNode();
         http = Loopback.serve(node);
     }
@@ -232,10 +233,8 @@ class CommentApiTest {
         assertThat(stats.header("Content-Type")).isEqualTo("application/json");
         assertThat(stats.text()).startsWith("{\"").endsWith("\"}\n");
         var keys = new ArrayList<String>();
-        stats.json().properties().forEach(property -> {
-            keys.add(property.getKey());
-            assertThat(property.getValue().isTextual()).isTrue();
-        });
+        stats.json().fieldNames().forEachRemaining(keys::add);
+        assertThat(stats.json()).allMatch(JsonNode::isTextual);
         assertThat(keys).isSorted().contains("applied_index", "state");
     }
 
@@ -294,12 +293,9 @@ class CommentApiTest {
             for (String line : List.of("GET /nowhere", "POST /send", "DELETE /stats", "GET /stats")) {
                 connection.write(line + " HTTP/1.1\r\nHost: x\r\nContent-Length: 2\r\n\r\n[]");
             }
-            assertThat(List.of(
-                            connection.read().status(),
-                            connection.read().status(),
-                            connection.read().status(),
-                            connection.read().status()))
-                    .containsExactly(404, 400, 405, 200);
+            for (int status : List.of(404, 400, 405, 200)) {
+                assertStatus(status, connection.read());
+            }
         }
     }
 

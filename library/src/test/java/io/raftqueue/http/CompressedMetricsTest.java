@@ -2,7 +2,6 @@ package io.raftqueue.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftqueue.RaftNode;
 import java.io.ByteArrayInputStream;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -13,41 +12,33 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.zip.GZIPInputStream;
-import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
-class CompressedMetricsTest {
-    private final HttpClient client = HttpClient.newHttpClient();
-
-    @AutoClose
-    private final RaftNode node = RaftNode.temporary();
-
+class CompressedMetricsTest extends ServedNodeFixture {
     @Test
     void wholeAndStreamedMetricsAreCompressedOnRequest() throws Exception {
-        try (HttpAdapter http = HttpAdapter.builder(node).address("localhost:0").start()) {
-            for (int queues : new int[] {1, 300}) {
-                IntStream.range(0, queues)
-                        .mapToObj(i -> node.queue("q" + i, String.class).sendAsync("a"))
-                        .toList()
-                        .forEach(CompletableFuture::join);
+        for (int queues : new int[] {1, 300}) {
+            IntStream.range(0, queues)
+                    .mapToObj(i -> node.queue("q" + i, String.class).sendAsync("a"))
+                    .toList()
+                    .forEach(CompletableFuture::join);
 
-                HttpResponse<byte[]> plain = scrape(http, "br, gzip;q=0.0");
-                HttpResponse<byte[]> compressed = scrape(http, "br, GZIP; q=0.5");
+            HttpResponse<byte[]> plain = scrape("br, gzip;q=0.0");
+            HttpResponse<byte[]> compressed = scrape("br, GZIP; q=0.5");
 
-                assertThat(plain.headers().firstValue("Content-Encoding")).isEmpty();
-                assertThat(compressed.headers().firstValue("Content-Encoding")).hasValue("gzip");
-                assertThat(compressed.body().length).isLessThan(plain.body().length / 3);
-                assertThat(queueSeries(new GZIPInputStream(new ByteArrayInputStream(compressed.body())).readAllBytes()))
-                        .hasSizeGreaterThan(queues)
-                        .isEqualTo(queueSeries(plain.body()));
-            }
+            assertThat(plain.headers().firstValue("Content-Encoding")).isEmpty();
+            assertThat(compressed.headers().firstValue("Content-Encoding")).hasValue("gzip");
+            assertThat(compressed.body().length).isLessThan(plain.body().length / 3);
+            assertThat(queueSeries(new GZIPInputStream(new ByteArrayInputStream(compressed.body())).readAllBytes()))
+                    .hasSizeGreaterThan(queues)
+                    .isEqualTo(queueSeries(plain.body()));
         }
     }
 
-    private HttpResponse<byte[]> scrape(HttpAdapter http, String encodings) throws Exception {
+    private HttpResponse<byte[]> scrape(String encodings) throws Exception {
         var request = HttpRequest.newBuilder(URI.create("http://" + http.address() + "/metrics"))
                 .header("Accept-Encoding", encodings);
-        return client.send(request.build(), HttpResponse.BodyHandlers.ofByteArray());
+        return HttpClient.newHttpClient().send(request.build(), HttpResponse.BodyHandlers.ofByteArray());
     }
 
     private static List<String> queueSeries(byte[] text) {

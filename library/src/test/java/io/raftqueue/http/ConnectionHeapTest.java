@@ -13,7 +13,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
@@ -61,10 +60,6 @@ class ConnectionHeapTest {
         return budget.limits().budget() - budget.free();
     }
 
-    private static ConditionFactory soon() {
-        return await().pollInterval(Duration.ofMillis(1)).atMost(Duration.ofMinutes(1));
-    }
-
     private RawHttp connect(String request) throws IOException {
         var client = new RawHttp(http.address());
         clients.add(client);
@@ -78,10 +73,8 @@ class ConnectionHeapTest {
 
     private void assertRefusesTheCrowdedQueue() throws IOException {
         RawHttp refused =
-                soon().until(this::answeredClient, Optional::isPresent).orElseThrow();
-        RawHttp.RawResponse refusal = refused.read();
-        assertThat(refusal.status()).isEqualTo(429);
-        assertThat(refusal.text()).contains("\"code\":\"too-many-waits\"", "\"queue\":\"crowded\"");
+                await().until(this::answeredClient, Optional::isPresent).orElseThrow();
+        RawHttp.assertStatus(429, refused.read(), "\"code\":\"too-many-waits\"", "\"queue\":\"crowded\"");
     }
 
     private Optional<RawHttp> answeredClient() throws IOException {
@@ -116,14 +109,14 @@ class ConnectionHeapTest {
         for (int i = 0; i < 40; i++) {
             poll("crowded");
         }
-        soon().until(() -> http.inFlightCount() == 41);
+        await().until(() -> http.inFlightCount() == 41);
         assertThat(answeredClient()).isEmpty();
 
         try (HeapShare state = budget.share()) {
             state.add(HEAP / 8 * 5);
 
             assertRefusesTheCrowdedQueue();
-            soon().until(() -> budget.free() > 0);
+            await().until(() -> budget.free() > 0);
             assertReceives(quiet);
         }
     }
@@ -134,15 +127,15 @@ class ConnectionHeapTest {
         start(16_384);
         String stalled = "POST /queues/crowded/messages HTTP/1.1\r\nHost: x\r\n" + lastHeader + "x".repeat(20_000);
         RawHttp first = connect(stalled);
-        soon().until(() -> charged() > 20_000);
+        await().until(() -> charged() > 20_000);
         for (int i = 0; i < 30; i++) {
             connect(stalled);
         }
 
         assertThat(first.read()).isNull();
-        soon().until(() ->
+        await().until(() ->
                 RawHttp.once(http.address(), "POST /queues/other/messages", "a").status() == 201);
-        soon().until(() -> charged() <= HEAP / 2);
+        await().until(() -> charged() <= HEAP / 2);
     }
 
     @Test
@@ -155,8 +148,8 @@ class ConnectionHeapTest {
                     + "x".repeat(50_000));
             assertThat(client.read().status()).isEqualTo(201);
         }
-        soon().untilAsserted(() -> assertThat(charged()).isBetween(1L, 4_000L));
+        await().untilAsserted(() -> assertThat(charged()).isBetween(1L, 4_000L));
         client.close();
-        soon().until(() -> charged() == 0);
+        await().until(() -> charged() == 0);
     }
 }

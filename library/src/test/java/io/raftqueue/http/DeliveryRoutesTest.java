@@ -7,8 +7,6 @@ import io.raftqueue.internal.node.SingleNodeFixture;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
@@ -21,8 +19,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** A worker that uses only HTTP: it leases, settles by receipt, and handles dead letters. */
 @Timeout(180)
 class DeliveryRoutesTest {
-    private static final Pattern RECEIPT = Pattern.compile("\"receipt\":\"([^\"]+)\"");
-
     @AutoClose
     private final SingleNodeFixture lone = new SingleNodeFixture();
 
@@ -37,12 +33,18 @@ class DeliveryRoutesTest {
         return RawHttp.once(http.address(), line, body, headers);
     }
 
+    private String text(String line, String body, String... headers) throws IOException {
+        return request(line, body, headers).text();
+    }
+
     private String lease() throws IOException {
         RawHttp.RawResponse response = request("POST /queues/orders/lease?lease=5m", "");
         assertStatus(200, response);
-        Matcher receipt = RECEIPT.matcher(response.text());
-        assertThat(receipt.find()).as(response.text()).isTrue();
-        return receipt.group(1);
+        return receipts(response).get(0);
+    }
+
+    private static List<String> receipts(RawHttp.RawResponse response) throws IOException {
+        return response.json().findValuesAsText("receipt");
     }
 
     private int settle(String receipt, String action) throws IOException {
@@ -55,16 +57,13 @@ class DeliveryRoutesTest {
         RawHttp.RawResponse leased = request("POST /queues/orders/lease?max=2", "");
         assertThat(leased.text()).contains("\"payload\":\"a\",\"receipt\":\"", "\"deliveryCount\":1},{\"id\":\"2\"");
         assertStatus(204, request("POST /queues/orders/lease", ""));
-        assertThat(request("GET /queues/orders/messages?state=leased", null).text())
+        assertThat(text("GET /queues/orders/messages?state=leased", null))
                 .contains("\"state\":\"leased\",\"deliveryCount\":1,\"member\":\"node01\",\"leasedUntil\":\"20");
-        assertThat(request("DELETE /queues/orders/messages/1", null).text())
+        assertThat(text("DELETE /queues/orders/messages/1", null))
                 .contains("\"status\":409", "message 1 is leased until");
 
-        Matcher receipts = RECEIPT.matcher(leased.text());
-        assertThat(receipts.find()).isTrue();
-        String first = receipts.group(1);
-        assertThat(receipts.find()).isTrue();
-        String second = receipts.group(1);
+        String first = receipts(leased).get(0);
+        String second = receipts(leased).get(1);
         assertThat(settle(first, "ack")).isEqualTo(204);
         assertThat(settle(first, "ack")).as("a retry after a lost response").isEqualTo(204);
         lone.replica.advanceTime(Duration.ofHours(1));
@@ -72,10 +71,7 @@ class DeliveryRoutesTest {
         assertThat(settle(second, "ack"))
                 .as("it was redelivered to another worker")
                 .isEqualTo(409);
-        assertThat(request(
-                                "POST /queues/orders/deliveries:ack",
-                                "{\"receipts\":[\"" + first + "\",\"" + second + "\"]}")
-                        .text())
+        assertThat(text("POST /queues/orders/deliveries:ack", "{\"receipts\":[\"" + first + "\",\"" + second + "\"]}"))
                 .isEqualTo("{\"acked\":[\"" + first + "\"],\"stale\":[\"" + second + "\"]}\n");
     }
 
@@ -83,12 +79,11 @@ class DeliveryRoutesTest {
     void poisonMessageIsInspectedAndRequeued() throws IOException {
         assertStatus(204, request("PUT /queues/orders", "{\"maxDeliveries\":1}"));
         assertThat(settle(lease(), "nack?error=no%20such%20customer")).isEqualTo(204);
-        assertThat(request("GET /queues/orders", null).text()).contains("\"depth\":1", "\"dead\":1");
-        assertThat(request("GET /queues/orders/messages", null).text()).doesNotContain("\"id\":\"1\"");
-        assertThat(request("GET /queues/orders/messages?state=dead", null).text())
+        assertThat(text("GET /queues/orders", null)).contains("\"depth\":1", "\"dead\":1");
+        assertThat(text("GET /queues/orders/messages", null)).doesNotContain("\"id\":\"1\"");
+        assertThat(text("GET /queues/orders/messages?state=dead", null))
                 .contains("\"id\":\"1\"", "\"state\":\"dead\"", "\"reason\":\"failed\",\"error\":\"no such customer\"");
-        assertThat(request("POST /queues/orders/messages:requeue?id=1", "").text())
-                .isEqualTo("{\"requeued\":1}\n");
+        assertThat(text("POST /queues/orders/messages:requeue?id=1", "")).isEqualTo("{\"requeued\":1}\n");
         assertThat(settle(lease(), "reject?reason=never")).isEqualTo(204);
         assertStatus(204, request("DELETE /queues/orders/messages/1", null));
         assertStatus(404, request("DELETE /queues/orders/messages/1", null));
@@ -98,13 +93,10 @@ class DeliveryRoutesTest {
     void deadLetterIsEditedAndRequeued() throws IOException {
         assertStatus(404, request("POST /queues/orders/dead/1/requeue", "early"));
         assertThat(settle(lease(), "reject")).isEqualTo(204);
-        assertThat(request("GET /queues/orders/messages?state=dead", null).text())
-                .contains("\"diedAt\":\"20");
-        assertThat(request("POST /queues/orders/dead/1/requeue", "").text())
-                .contains("\"status\":400", "messages:requeue?id=1");
-        assertThat(request("POST /queues/orders/dead/1/requeue", "{\"n\":1}").text())
-                .isEqualTo("{\"requeued\":1}\n");
-        assertThat(request("POST /queues/orders/lease", "").text())
+        assertThat(text("GET /queues/orders/messages?state=dead", null)).contains("\"diedAt\":\"20");
+        assertThat(text("POST /queues/orders/dead/1/requeue", "")).contains("\"status\":400", "messages:requeue?id=1");
+        assertThat(text("POST /queues/orders/dead/1/requeue", "{\"n\":1}")).isEqualTo("{\"requeued\":1}\n");
+        assertThat(text("POST /queues/orders/lease", ""))
                 .contains("\"id\":\"1\"", "application/json", "\"payload\":{\"n\":1}");
     }
 
@@ -113,8 +105,8 @@ class DeliveryRoutesTest {
         String receipt = lease();
         assertStatus(400, request("POST /queues/orders/lease?consumer=a%0Ab", ""));
         assertStatus(200, request("POST /queues/orders/lease?consumer=mailer", ""));
-        assertThat(request("GET /queues/orders/messages?from=2", null).text()).contains("\"holder\":\"mailer\"");
-        assertThat(request("GET /queues/orders/consumers", null).text())
+        assertThat(text("GET /queues/orders/messages?from=2", null)).contains("\"holder\":\"mailer\"");
+        assertThat(text("GET /queues/orders/consumers", null))
                 .isEqualTo("{\"consumers\":[{\"name\":\"mailer\",\"member\":\"node01\",\"leased\":1,\"firstId\":\"2\"},"
                         + "{\"member\":\"node01\",\"leased\":1,\"firstId\":\"1\"}]}\n");
         assertStatus(404, request("GET /queues/none/consumers", null));
@@ -130,9 +122,8 @@ class DeliveryRoutesTest {
     @Test
     void purgingDeadLettersKeepsOtherMessages() throws IOException {
         assertThat(settle(lease(), "reject")).isEqualTo(204);
-        assertThat(request("DELETE /queues/orders/messages?state=dead", null).text())
-                .isEqualTo("{\"purged\":1}\n");
-        assertThat(request("GET /queues/orders", null).text()).contains("\"depth\":1", "\"dead\":0");
+        assertThat(text("DELETE /queues/orders/messages?state=dead", null)).isEqualTo("{\"purged\":1}\n");
+        assertThat(text("GET /queues/orders", null)).contains("\"depth\":1", "\"dead\":0");
     }
 
     @Test
@@ -140,31 +131,29 @@ class DeliveryRoutesTest {
         String receipt = lease();
         String sends = "{\"sends\":[{\"queue\":\"mails\",\"payload\":{\"to\":\"x\"}}]}";
         String ack = "POST /queues/orders/deliveries/" + receipt + "/ack";
-        assertThat(request(ack, sends.replace("mails", "..")).text()).contains("treat it as a relative path");
-        assertThat(request(ack, sends).text()).isEqualTo("{\"ids\":[\"1\"]}\n");
-        assertThat(request(ack, sends).text()).isEqualTo("{\"ids\":[\"1\"]}\n");
+        assertThat(text(ack, sends.replace("mails", ".."))).contains("treat it as a relative path");
+        assertThat(text(ack, sends)).isEqualTo("{\"ids\":[\"1\"]}\n");
+        assertThat(text(ack, sends)).isEqualTo("{\"ids\":[\"1\"]}\n");
         assertStatus(422, request(ack, sends.replace("x", "y")));
         assertStatus(400, request(ack, "{\"sends\":[{\"payload\":1}]}"));
-        assertThat(request("POST /queues/mails/receive", "").text()).contains("\"payload\":{\"to\":\"x\"}");
+        assertThat(text("POST /queues/mails/receive", "")).contains("\"payload\":{\"to\":\"x\"}");
     }
 
     @Test
     void idempotencyKeyDeduplicatesSends() throws IOException {
         for (int i = 0; i < 2; i++) {
-            assertThat(request(
-                                    "POST /queues/orders/messages?group=c42",
-                                    "{\"a\":1}",
-                                    "Idempotency-Key: A-1",
-                                    "Message-Header: source=shop")
-                            .text())
+            assertThat(text(
+                            "POST /queues/orders/messages?group=c42",
+                            "{\"a\":1}",
+                            "Idempotency-Key: A-1",
+                            "Message-Header: source=shop"))
                     .isEqualTo("{\"id\":\"3\"}\n");
         }
-        assertThat(request(
-                                "POST /queues/orders/messages:batch",
-                                "{\"messages\":[{\"payload\":{\"a\":1},\"key\":\"B-1\",\"group\":\"c42\"},"
-                                        + "{\"payload\":\"x, y\",\"headers\":{\"source\":\"shop\"}},"
-                                        + "{\"payload\":{\"a\":1},\"key\":\"B-1\",\"group\":\"c42\"}]}")
-                        .text())
+        assertThat(text(
+                        "POST /queues/orders/messages:batch",
+                        "{\"messages\":[{\"payload\":{\"a\":1},\"key\":\"B-1\",\"group\":\"c42\"},"
+                                + "{\"payload\":\"x, y\",\"headers\":{\"source\":\"shop\"}},"
+                                + "{\"payload\":{\"a\":1},\"key\":\"B-1\",\"group\":\"c42\"}]}"))
                 .isEqualTo("{\"ids\":[\"4\",\"5\",\"4\"]}\n");
         assertStatus(
                 400, request("POST /queues/orders/messages:batch", "{\"messages\":[{\"payload\":1,\"colour\":2}]}"));
@@ -180,8 +169,7 @@ class DeliveryRoutesTest {
                                 "{\"messages\":[{\"payload\":1,\"headers\":{" + headers + "}}]}")
                         .status())
                 .isLessThan(500);
-        assertThat(request("PUT /queues/orders", "{\"paused\":true,\"paused\":true}")
-                        .text())
+        assertThat(text("PUT /queues/orders", "{\"paused\":true,\"paused\":true}"))
                 .contains("\"status\":400", "appears twice");
         String quoted = request(
                         "POST /queues/orders/messages:batch",
@@ -206,7 +194,7 @@ class DeliveryRoutesTest {
         assertThat(settle(receipt, "extend?lease=1h")).isEqualTo(204);
         assertThat(settle(receipt, "release")).isEqualTo(204);
         assertThat(settle(lease(), "nack?delay=0s")).isEqualTo(204);
-        assertThat(request("POST /queues/orders/receive", "").text()).contains("\"payload\":\"a\"");
+        assertThat(text("POST /queues/orders/receive", "")).contains("\"payload\":\"a\"");
 
         assertStatus(204, request("PUT /queues/orders", "{\"retryDelay\":\"1h\",\"maxRetryDelay\":\"1h\"}"));
         for (String action : List.of("nack", "nack?error=no%20such%20customer")) {
@@ -219,7 +207,7 @@ class DeliveryRoutesTest {
 
     @Test
     void browseStartsAtFromId() throws IOException {
-        assertThat(request("GET /queues/orders/messages?from=2", null).text())
+        assertThat(text("GET /queues/orders/messages?from=2", null))
                 .contains("\"id\":\"2\"")
                 .doesNotContain("\"id\":\"1\"");
     }
@@ -260,11 +248,7 @@ class DeliveryRoutesTest {
     @Test
     void aPipelinedLeaseIsARun() throws IOException {
         assertStatus(400, request("POST /queues/orders/lease?pipelined=yes", ""));
-        List<String> receipts = RECEIPT.matcher(request("POST /queues/orders/lease?max=2&pipelined=true", "")
-                        .text())
-                .results()
-                .map(match -> match.group(1))
-                .toList();
+        List<String> receipts = receipts(request("POST /queues/orders/lease?max=2&pipelined=true", ""));
 
         assertThat(settle(receipts.get(0), "release")).isEqualTo(204);
 

@@ -1,6 +1,5 @@
 package io.raftqueue.http;
 
-import static io.raftqueue.http.RawHttp.assertStatus;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -492,14 +491,8 @@ class EffectsTest extends ServedNodeFixture {
 
         private static JsonNode sqs(String action, RaftQueue<String> target, String fields) throws IOException {
             String body = "{\"QueueUrl\":\"http://localhost/000000000000/" + target.name() + "\"," + fields + "}";
-            RawHttp.RawResponse response = RawHttp.once(
-                    http.address(),
-                    "POST /",
-                    body,
-                    "X-Amz-Target: AmazonSQS." + action,
-                    "Content-Type: application/x-amz-json-1.0");
-            assertStatus(200, response);
-            return response.json();
+            return json(
+                    "POST /", body, "X-Amz-Target: AmazonSQS." + action, "Content-Type: application/x-amz-json-1.0");
         }
 
         /** Dead letters that fail together move together, as far as they fit. */

@@ -16,6 +16,7 @@ import io.raftqueue.SendOptions;
 import io.raftqueue.Subscription;
 import io.raftqueue.TestNodes;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.simulation.Resources;
 import io.raftqueue.testing.TestCluster;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -27,8 +28,8 @@ import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -44,6 +45,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ErrorCausesTest {
     private static final SendOptions ACME = SendOptions.none().tenant("acme");
 
+    @AutoClose
+    private static Resources resources;
+
     private static RaftNode node;
     private static HttpAdapter http;
     private static RaftQueueClient client;
@@ -56,21 +60,15 @@ class ErrorCausesTest {
 
     @BeforeAll
     static void start(@TempDir Path directory) throws InterruptedException {
-        node = RaftNode.builder()
+        resources = new Resources();
+        node = resources.add(RaftNode.builder()
                 .directory(directory)
                 .standalone()
                 .maxHeapBytes(16 << 20)
-                .start();
+                .start());
         node.awaitReady(Duration.ofMinutes(1));
-        http = Loopback.serve(node);
-        client = RaftQueueClient.builder().to(http.address()).open();
-    }
-
-    @AfterAll
-    static void stop() {
-        client.close();
-        http.close();
-        node.close();
+        http = resources.add(Loopback.serve(node));
+        client = resources.add(RaftQueueClient.builder().to(http.address()).open());
     }
 
     @AfterEach

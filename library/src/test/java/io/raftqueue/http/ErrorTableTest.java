@@ -25,8 +25,8 @@ import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.json.ProblemJson;
 import io.raftqueue.pages.Page;
+import io.raftqueue.simulation.TestFiles;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
@@ -118,12 +118,9 @@ class ErrorTableTest {
                         exceptions(), Stream.of(new InvalidRequestException(ErrorCause.of(ErrorCode.MALFORMED), "")))
                 .map(exception -> exception.getClass().getSimpleName() + ".java")
                 .collect(Collectors.toSet());
-        try (Stream<Path> sources = Files.list(Path.of("src/main/java/io/raftqueue"))) {
-            assertThat(sources.map(source -> source.getFileName().toString())
-                            .filter(source -> source.endsWith("Exception.java"))
-                            .filter(source -> !source.equals("RaftQueueException.java")))
-                    .containsExactlyInAnyOrderElementsOf(tried);
-        }
+        assertThat(TestFiles.names(Path.of("src/main/java/io/raftqueue")))
+                .filteredOn(source -> source.endsWith("Exception.java") && !source.equals("RaftQueueException.java"))
+                .containsExactlyInAnyOrderElementsOf(tried);
     }
 
     @Test

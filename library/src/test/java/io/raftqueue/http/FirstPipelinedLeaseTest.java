@@ -19,8 +19,7 @@ class FirstPipelinedLeaseTest {
     @Test
     void aLeaseBehindTheFirstSendIsARun() throws Exception {
         try (RaftNode node = RaftNode.temporary();
-                HttpAdapter http =
-                        HttpAdapter.builder(node).address("localhost:0").start();
+                HttpAdapter http = Loopback.serve(node);
                 RaftQueueClient client = RaftQueueClient.builder()
                         .to(http.address())
                         .timeout(Duration.ofMinutes(1))

@@ -45,7 +45,6 @@ class ForgedOriginTest {
 
             payments.deadLetters().redrive(RedriveOptions.all());
             await().pollInterval(Duration.ofMillis(10))
-                    .atMost(Duration.ofMinutes(1))
                     .until(() -> payments.deadLetters().redrives().get(0).hasEnded());
 
             assertThat(payments.poll(100, Duration.ZERO))

@@ -6,14 +6,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftqueue.RaftNode;
 import io.raftqueue.internal.node.SingleNodeFixture;
+import io.raftqueue.simulation.ClassPaths;
 import io.raftqueue.simulation.FreePorts;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
-import java.net.URL;
-import java.net.URLClassLoader;
-import java.util.Arrays;
 import java.util.List;
 import javax.management.ObjectName;
 import org.junit.jupiter.api.AutoClose;
@@ -28,10 +26,14 @@ class HttpAdapterTest {
 
     private final RaftNode node = fixture.node;
 
+    private HttpAdapter start(String address) {
+        return HttpAdapter.builder(node).address(address).start();
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {":0", "0.0.0.0:0", "[::]:0"})
     void externalAddressRequiresOptIn(String address) throws IOException {
-        assertThatThrownBy(() -> HttpAdapter.builder(node).address(address).start())
+        assertThatThrownBy(() -> start(address))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining(address)
                 .hasMessageContaining("insecure");
@@ -51,7 +53,7 @@ class HttpAdapterTest {
     @ParameterizedTest
     @ValueSource(strings = {"localhost:0", "127.0.0.1:0", "[::1]:0"})
     void loopbackRequiresNoOptIn(String address) throws IOException {
-        try (var http = HttpAdapter.builder(node).address(address).start()) {
+        try (var http = start(address)) {
             assertThat(http.address()).startsWith(address.substring(0, address.length() - 1));
             assertThat(http.address()).doesNotEndWith(":0");
         }
@@ -78,16 +80,15 @@ class HttpAdapterTest {
     /** XNIO never unregisters its MBean, which would pin the class loader of an undeployed application. */
     @Test
     void closeLeavesNoMBeans() throws Exception {
-        HttpAdapter.builder(node).address("localhost:0").start().close();
+        start("localhost:0").close();
         assertThat(ManagementFactory.getPlatformMBeanServer().queryNames(new ObjectName("org.xnio:*"), null))
                 .isEmpty();
     }
 
     @Test
     void anAddressInUseIsNamed() {
-        try (var first = HttpAdapter.builder(node).address("localhost:0").start()) {
-            assertThatThrownBy(() ->
-                            HttpAdapter.builder(node).address(first.address()).start())
+        try (var first = start("localhost:0")) {
+            assertThatThrownBy(() -> start(first.address()))
                     .isInstanceOf(IllegalStateException.class)
                     .hasMessageContaining(first.address())
                     .hasMessageContaining("in use");
@@ -105,25 +106,19 @@ class HttpAdapterTest {
     @Test
     void theSameAddressCanBeUsedAgainAfterClose() throws IOException {
         String address;
-        try (var first = HttpAdapter.builder(node)
-                .address("localhost:" + FreePorts.one())
-                .start()) {
+        try (var first = start("localhost:" + FreePorts.one())) {
             address = first.address();
             RawHttp.once(address, "GET /stats HTTP/1.1", List.of(), null);
             first.close();
         }
-        try (var second = HttpAdapter.builder(node).address(address).start()) {
+        try (var second = start(address)) {
             assertStatus(200, RawHttp.once(address, "GET /livez HTTP/1.1", List.of(), null));
         }
     }
 
     @Test
     void missingUndertowIsReported() throws Exception {
-        URL[] classPath = Arrays.stream(System.getProperty("java.class.path").split(java.io.File.pathSeparator))
-                .filter(entry -> !entry.contains("undertow") && !entry.contains("xnio"))
-                .map(HttpAdapterTest::url)
-                .toArray(URL[]::new);
-        try (var loader = new URLClassLoader(classPath, ClassLoader.getPlatformClassLoader())) {
+        try (var loader = ClassPaths.without(".*(undertow|xnio).*")) {
             Class<?> nodeType = loader.loadClass(RaftNode.class.getName());
             Object anyNode = Proxy.newProxyInstance(loader, new Class<?>[] {nodeType}, (p, m, a) -> null);
             Class<?> adapter = loader.loadClass(HttpAdapter.class.getName());
@@ -134,14 +129,6 @@ class HttpAdapterTest {
                     .cause()
                     .isInstanceOf(IllegalStateException.class)
                     .hasMessage("HttpAdapter needs io.undertow:undertow-core on the class path");
-        }
-    }
-
-    private static URL url(String entry) {
-        try {
-            return java.nio.file.Path.of(entry).toUri().toURL();
-        } catch (java.net.MalformedURLException e) {
-            throw new IllegalStateException(e);
         }
     }
 }

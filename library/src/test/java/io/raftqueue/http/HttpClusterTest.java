@@ -9,14 +9,15 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.RaftNodeBuilder;
 import io.raftqueue.internal.node.ClusterFixture;
 import io.raftqueue.simulation.FreePorts;
+import io.raftqueue.simulation.Threads;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -101,7 +102,7 @@ class HttpClusterTest {
             String content = "m" + i;
             HttpAdapter closing = Loopback.serve(cluster.node(2));
             String path = random.nextBoolean() ? "GET /recieve?wait=20s" : "POST /queues/default/receive?wait=20s";
-            CompletableFuture<Integer> sent = CompletableFuture.completedFuture(0);
+            Future<Integer> sent = CompletableFuture.completedFuture(0);
             try (var waiter = new RawHttp(closing.address())) {
                 waiter.write(
                         path + " HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\nExpect: 100-continue\r\n\r\n");
@@ -113,15 +114,15 @@ class HttpClusterTest {
                 if (i == 0) {
                     closing.close();
                 }
-                sent = CompletableFuture.supplyAsync(() -> status(2, content));
+                sent = Threads.runOnNewThread(() -> send(2, content).status());
                 if (i == 1) {
-                    sent.join();
+                    sent.get();
                 }
                 LockSupport.parkNanos(random.nextInt(12_000_000));
                 closing.close();
 
                 String got = waiter.read().text();
-                assertThat(sent.join()).isEqualTo(201);
+                assertThat(sent.get()).isEqualTo(201);
                 if (got.contains("\"" + content + "\"")) {
                     delivered++;
                 } else {
@@ -132,18 +133,10 @@ class HttpClusterTest {
                 }
             } finally {
                 closing.close();
-                sent.join();
+                sent.get();
             }
         }
         assertThat(delivered).as("seed " + seed + ": both outcomes occurred").isBetween(1, rounds - 1);
-    }
-
-    private int status(int node, String content) {
-        try {
-            return send(node, content).status();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
     }
 
     @Test
@@ -155,8 +148,7 @@ class HttpClusterTest {
         assertStatus(409, join(1, "node02", "localhost:" + FreePorts.one()));
         var unreachable = request(
                 0, "POST /join?timeout=2s", "{\"id\":\"node04\",\"address\":\"localhost:" + FreePorts.one() + "\"}");
-        assertStatus(502, unreachable);
-        assertThat(unreachable.text()).contains("urn:raftqueue:not-applied:unreachable");
+        assertStatus(502, unreachable, "urn:raftqueue:not-applied:unreachable");
 
         assertThat(membership()).isEqualTo(members);
     }

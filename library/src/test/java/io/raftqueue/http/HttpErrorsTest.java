@@ -3,7 +3,6 @@ package io.raftqueue.http;
 import static io.raftqueue.http.RawHttp.assertStatus;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.ClosedException;
 import io.raftqueue.JoinOutcome;
 import io.raftqueue.MembershipException;
@@ -52,7 +51,7 @@ class HttpErrorsTest {
     void start() {
         replica.status = SampleStatus.LEADER;
         replica.joinOutcome = JoinOutcome.VOTER;
-        http = HttpAdapter.builder(node).address("localhost:0").start();
+        http = Loopback.serve(node);
     }
 
     static Stream<Arguments> failures() {
@@ -84,7 +83,7 @@ class HttpErrorsTest {
             assertStatus(status, response);
             assertThat(response.header("Content-Type")).isEqualTo("application/problem+json");
             assertThat(response.header("Retry-After") != null).isEqualTo(retryAfter);
-            var problem = new ObjectMapper().readTree(response.body());
+            var problem = response.json();
             assertThat(problem.path("type").asText()).isEqualTo(type);
             assertThat(problem.path("status").asInt()).isEqualTo(status);
             assertThat(problem.path("title").asText()).isNotEmpty();
@@ -132,9 +131,8 @@ class HttpErrorsTest {
     void membershipErrorsMapToStatus(MembershipException.Reason reason, int status, String type) throws IOException {
         replica.failCallsWith(new MembershipException(reason, "because"));
 
-        assertThat(request("POST /join", "{\"id\":\"node04\",\"address\":\"localhost:3007\"}"))
-                .satisfies(a -> assertThat(a.status()).isEqualTo(status))
-                .satisfies(a -> assertThat(a.text()).contains(NOT_APPLIED + type, "because"));
+        var join = request("POST /join", "{\"id\":\"node04\",\"address\":\"localhost:3007\"}");
+        assertStatus(status, join, NOT_APPLIED + type, "because");
         assertStatus(status, request("DELETE /members/node02", null));
     }
 
@@ -281,5 +279,20 @@ class HttpErrorsTest {
 
     private RawHttp.RawResponse request(String line, String body) throws IOException {
         return RawHttp.once(http.address(), line, body);
+    }
+
+    /** A Celery worker polls again after a 503, but exits after a 403. */
+    @Test
+    void overloadedReceiveIsAServerError() throws Exception {
+        try (HttpAdapter full = HttpAdapter.builder(node)
+                .address("localhost:0")
+                .tuned(Tuning.requests(0))
+                .start()) {
+            var receive = RawHttp.once(full.address(), "POST /", "{}", "X-Amz-Target: AmazonSQS.ReceiveMessage");
+            var send = RawHttp.once(full.address(), "POST /", "{}", "X-Amz-Target: AmazonSQS.SendMessage");
+
+            assertStatus(503, receive, "#RequestThrottled");
+            assertStatus(403, send, "#RequestThrottled");
+        }
     }
 }

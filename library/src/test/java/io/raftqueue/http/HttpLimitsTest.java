@@ -2,6 +2,8 @@ package io.raftqueue.http;
 
 import static io.raftqueue.http.RawHttp.assertStatus;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.RaftNode;
@@ -23,6 +25,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -42,24 +45,14 @@ class HttpLimitsTest {
     private final Resources clients = new Resources();
     private HttpAdapter http;
 
-    private void start(UnaryOperator<Limits> tuning) {
+    @BeforeEach
+    void start() {
+        http = serve(node).start();
+    }
+
+    private void restart(UnaryOperator<Limits> tuning) {
+        http.close();
         http = serve(node).tuned(tuning).start();
-    }
-
-    private static Limits requests(Limits l, int max) {
-        return new Limits(l.bodyBytes(), l.bodyMemory(), max, l.connections(), l.bodyTimeout(), l.responseTimeout());
-    }
-
-    private static Limits connections(Limits l, int max) {
-        return new Limits(l.bodyBytes(), l.bodyMemory(), l.requests(), max, l.bodyTimeout(), l.responseTimeout());
-    }
-
-    private static Limits bodyMemory(Limits l, long bytes) {
-        return new Limits(l.bodyBytes(), bytes, l.requests(), l.connections(), l.bodyTimeout(), l.responseTimeout());
-    }
-
-    private static Limits bodyTimeout(Limits l, Duration time) {
-        return new Limits(l.bodyBytes(), l.bodyMemory(), l.requests(), l.connections(), time, l.responseTimeout());
     }
 
     /** Overridden for TLS. */
@@ -77,7 +70,6 @@ class HttpLimitsTest {
 
     @Test
     void oversizedBodyIsRejectedAndSenderSeesResponse() throws IOException {
-        start(l -> l);
         // Sends all 10 MB before reading the response, as simple clients do.
         var response = RawHttp.once(http.address(), "POST /send HTTP/1.1", List.of(), new byte[10 << 20]);
 
@@ -89,7 +81,6 @@ class HttpLimitsTest {
 
     @Test
     void theLimitHoldsForChunkedBodiesToo() throws IOException {
-        start(l -> l);
         try (var client = new RawHttp(http.address())) {
             client.write("POST /send HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n");
             for (int i = 0; i < 40; i++) {
@@ -104,14 +95,12 @@ class HttpLimitsTest {
 
     @Test
     void bodyAtLimitRoundTrips() throws IOException {
-        start(l -> l);
         send("x".repeat(LIMIT - "{\"content\":\"\"}".length()));
         assertThat(get("/recieve").body()).hasSize(LIMIT + "{\"Data\":}\n".length());
     }
 
     @Test
     void expectContinueIsHonored() throws IOException {
-        start(l -> l);
         try (var client = new RawHttp(http.address())) {
             client.write("POST /send HTTP/1.1\r\nHost: x\r\nContent-Length: 2\r\nExpect: 100-continue\r\n\r\n");
             assertStatus(100, client.read());
@@ -125,7 +114,6 @@ class HttpLimitsTest {
 
     @Test
     void hugeContentLengthsAreRejected() throws IOException {
-        start(l -> l);
         for (String length : List.of("99999999999999999999", "9223372036854775807", "2147483648")) {
             var response = RawHttp.once(http.address(), "POST /send", null, "Content-Length: " + length);
             assertThat(response.status()).isIn(400, 413);
@@ -135,7 +123,7 @@ class HttpLimitsTest {
 
     @Test
     void slowBodyTimesOut() throws Exception {
-        start(l -> bodyTimeout(l, Duration.ofMillis(500)));
+        restart(Tuning.bodyTimeout(Duration.ofMillis(500)));
         try (var client = new RawHttp(http.address())) {
             client.write("POST /send HTTP/1.1\r\nHost: x\r\nContent-Length: 100\r\n\r\n{\"a\"");
             assertStatus(408, client.read());
@@ -145,7 +133,7 @@ class HttpLimitsTest {
 
     @Test
     void largeBodiesShareTheMemoryAndSmallOnesAlwaysPass() throws Exception {
-        start(l -> bodyMemory(l, 300_000));
+        restart(Tuning.bodyMemory(300_000));
         var head = "POST /send HTTP/1.1\r\nHost: x\r\nContent-Length: 1000000\r\n\r\n";
         try (var first = new RawHttp(http.address());
                 var second = new RawHttp(http.address())) {
@@ -171,7 +159,7 @@ class HttpLimitsTest {
 
     @Test
     void excessLongPollsAreRejectedAndOthersAreServed() throws Exception {
-        start(l -> requests(l, 4));
+        restart(Tuning.requests(4));
         for (int waiting = 1; waiting <= 3; waiting++) {
             beginLongPoll(LONG_POLL, waiting);
         }
@@ -207,7 +195,7 @@ class HttpLimitsTest {
 
     @Test
     void healthEndpointsAreServedUnderOverload() throws Exception {
-        start(l -> requests(l, 2));
+        restart(Tuning.requests(2));
         CompletableFuture<Void> reads = replica.holdReads();
         try (RawHttp first = begin("POST /queues/q/receive");
                 RawHttp second = begin("POST /queues/q/receive")) {
@@ -227,7 +215,7 @@ class HttpLimitsTest {
 
     @Test
     void idleConnectionsDoNotBlockOthers() throws Exception {
-        start(l -> connections(l, 4));
+        restart(Tuning.connections(4));
         RawHttp waiting = beginLongPoll(LONG_POLL, 1);
         for (int i = 0; i < 10; i++) {
             clients.add(new RawHttp(http.address()));
@@ -241,7 +229,7 @@ class HttpLimitsTest {
     /** The server stops accepting during a burst, and must resume afterwards, however the connections ended. */
     @Test
     void afterManyBurstsOfConnectionsTheNextIsServed() throws Exception {
-        start(l -> connections(l, 40));
+        restart(Tuning.connections(40));
         for (int burst = 0; burst < Integer.getInteger("http.bursts", 10); burst++) {
             for (int i = 0; i < 400; i++) {
                 endInSomeWay(clients.add(new RawHttp(http.address())), i % 8);
@@ -271,7 +259,7 @@ class HttpLimitsTest {
 
     @Test
     void unfinishedBodiesDoNotBlockOthers() throws Exception {
-        start(l -> connections(l, 4));
+        restart(Tuning.connections(4));
         for (int i = 0; i < 10; i++) {
             RawHttp endless = clients.add(new RawHttp(http.address()));
             endless.write("POST /send HTTP/1.1\r\nHost: x\r\nContent-Length: 100\r\n\r\n{");
@@ -282,7 +270,7 @@ class HttpLimitsTest {
 
     @Test
     void longPollsCannotUseAllConnections() throws Exception {
-        start(l -> connections(l, 4));
+        restart(Tuning.connections(4));
         for (int waiting = 1; waiting <= 3; waiting++) {
             beginLongPoll(LONG_POLL, waiting);
         }
@@ -293,7 +281,7 @@ class HttpLimitsTest {
 
     @Test
     void unreadResponsesAreBoundedAndLoseNoMessage() throws Exception {
-        start(l -> bodyMemory(l, 1 << 20));
+        restart(Tuning.bodyMemory(1 << 20));
         // Larger than the socket buffers.
         var large =
                 new EncodedMessage(0, new byte[12 << 20], "application/octet-stream", Map.of(), Instant.EPOCH, null);
@@ -307,8 +295,7 @@ class HttpLimitsTest {
 
             node.queue("large", PayloadCodec.raw()).send(large);
             var rejected = RawHttp.once(http.address(), "POST /queues/large/receive", null);
-            assertStatus(429, rejected);
-            assertThat(rejected.text()).contains("urn:raftqueue:not-applied:overloaded", "nothing was removed");
+            assertStatus(429, rejected, "urn:raftqueue:not-applied:overloaded", "nothing was removed");
             assertStatus(429, get("/queues/large/messages"));
 
             node.queue("later", PayloadCodec.raw()).send(large);
@@ -326,7 +313,6 @@ class HttpLimitsTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void disconnectDuringLongPollLosesNoMessage(boolean resets) throws Exception {
-        start(l -> l);
         RawHttp disconnecting = beginLongPoll(LONG_POLL, 1);
 
         disconnecting.socket.setSoLinger(resets, 0);
@@ -339,7 +325,6 @@ class HttpLimitsTest {
 
     @Test
     void requestsMayBePipelinedBehindLongPoll() throws Exception {
-        start(l -> l);
         try (var client = new RawHttp(http.address())) {
             client.write("GET /receive?wait=60s HTTP/1.1\r\nHost: x\r\n\r\n");
             await().pollDelay(Duration.ofMillis(400)).until(() -> fixture.waiting("default") == 1);
@@ -355,7 +340,7 @@ class HttpLimitsTest {
 
     @Test
     void corruptRequestsLeakNothing() throws Exception {
-        start(l -> bodyTimeout(l, Duration.ofMillis(500)));
+        restart(Tuning.bodyTimeout(Duration.ofMillis(500)));
         var random = new java.util.Random(7);
         String sane = "POST /send?timeout=2s HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n"
                 + "8\r\n{\"a\":\"b\"\r\n1\r\n}\r\n0\r\n\r\nGET /recieve?wait=1ms HTTP/1.1\r\nHost: x\r\nContent-Length: 2\r\n\r\nxx";
@@ -377,7 +362,6 @@ class HttpLimitsTest {
 
     @Test
     void shutdownCompletesRequestsInFlight() throws Exception {
-        start(l -> l);
         try (var waiting = new RawHttp(http.address());
                 var idle = new RawHttp(http.address())) {
             idle.write("GET /stats HTTP/1.1\r\nHost: x\r\n\r\n");
@@ -393,20 +377,17 @@ class HttpLimitsTest {
             assertThat(response.header("Connection")).isEqualTo("close");
             assertThat(idle.read()).isNull();
         }
-        assertThat(org.junit.jupiter.api.Assertions.assertThrows(IOException.class, () -> get("/stats")))
-                .hasMessageContaining("refused");
+        assertThatIOException().isThrownBy(() -> get("/stats")).withMessageContaining("refused");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"GET /recieve", "POST /queues/default/receive"})
     void shutdownDeliversMessageBeingRemoved(String take) throws Exception {
-        start(l -> l);
         send("kept");
         replica.hold();
         try (var taking = begin(take)) {
             await().until(() -> replica.heldCommands() == 1);
-            CompletableFuture<Void> closed = CompletableFuture.runAsync(http::close);
-            await("no new connections").until(this::refusesConnections);
+            CompletableFuture<Void> closed = beginShutdown();
             replica.release();
 
             assertThat(taking.read().text()).contains("kept");
@@ -417,14 +398,12 @@ class HttpLimitsTest {
     @ParameterizedTest
     @ValueSource(strings = {"GET /recieve?wait=60s", "GET /receive?wait=60s", "POST /queues/default/receive?wait=60s"})
     void shutdownDeliversMessageBeingRemovedForLongPoll(String take) throws Exception {
-        start(l -> l);
         node.configureQueue("default", settings -> settings).join(); // a receive from a missing queue gets 404
         try (var waiting = beginLongPoll(take, 1)) {
             replica.holdOnly(Command.Take.class);
             node.queue("default", PayloadCodec.raw()).send(message("kept"));
             await().until(() -> replica.heldCommands() == 1);
-            CompletableFuture<Void> closed = CompletableFuture.runAsync(http::close);
-            await("no new connections").until(this::refusesConnections);
+            CompletableFuture<Void> closed = beginShutdown();
             replica.release();
 
             assertThat(waiting.read().text()).contains("kept");
@@ -440,29 +419,24 @@ class HttpLimitsTest {
     @ParameterizedTest
     @ValueSource(strings = {"GET /recieve?wait=60s", "POST /queues/default/receive?wait=60s"})
     void shutdownWithoutLeaderDoesNotReportEmptyQueue(String take) throws Exception {
-        start(l -> l);
         node.configureQueue("default", settings -> settings).join(); // a receive from a missing queue gets 404
         try (var waiting = beginLongPoll(take, 1)) {
             replica.leaderless(true);
             http.close();
 
-            var response = waiting.read();
-            assertStatus(503, response);
-            assertThat(response.text()).contains("urn:raftqueue:not-applied:no-leader");
+            assertStatus(503, waiting.read(), "urn:raftqueue:not-applied:no-leader");
         }
     }
 
     @Test
     void shutdownEndsLongPollWhoseBodyArrivesLate() throws Exception {
-        start(l -> l);
         node.queue("q", PayloadCodec.raw()).send(message("x"));
         node.queue("q", PayloadCodec.raw()).poll();
         try (var late = new RawHttp(http.address())) {
             late.write("POST /queues/q/receive?wait=60s HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n"
                     + "Expect: 100-continue\r\n\r\n");
             assertStatus(100, late.read()); // the server has admitted the request
-            CompletableFuture<Void> closed = CompletableFuture.runAsync(http::close);
-            await("no new connections").until(this::refusesConnections);
+            CompletableFuture<Void> closed = beginShutdown();
             late.write("0\r\n\r\n"); // the end of an empty body
 
             assertStatus(204, late.read());
@@ -470,28 +444,22 @@ class HttpLimitsTest {
         }
     }
 
-    private boolean refusesConnections() {
-        try {
-            get("/livez");
-            return false;
-        } catch (IOException rejected) {
-            return true;
-        }
+    private CompletableFuture<Void> beginShutdown() {
+        CompletableFuture<Void> closed = CompletableFuture.runAsync(http::close);
+        await("no new connections").until(() -> catchThrowable(() -> get("/livez")) instanceof IOException);
+        return closed;
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"GET /recieve", "POST /queues/default/receive"})
     void shutdownReportsUnfinishedTakeAsOutcomeUnknown(String take) throws Exception {
-        start(l -> l);
         node.queue("default", PayloadCodec.raw()).send(message("in doubt"));
         replica.hold();
         try (var client = begin(take)) {
             await().until(() -> replica.heldCommands() == 1);
             http.close();
 
-            var response = client.read();
-            assertStatus(504, response);
-            assertThat(response.text()).contains("urn:raftqueue:may-have-been-applied:outcome-unknown");
+            assertStatus(504, client.read(), "urn:raftqueue:may-have-been-applied:outcome-unknown");
         } finally {
             replica.release();
         }
@@ -499,7 +467,6 @@ class HttpLimitsTest {
 
     @Test
     void absoluteFormTargetsAreAccepted() throws Exception {
-        start(l -> l);
         String address = http.address();
 
         assertStatus(200, RawHttp.once(address, "GET http://" + address + "/stats?x=1", null));

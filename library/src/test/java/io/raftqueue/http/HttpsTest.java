@@ -1,6 +1,7 @@
 package io.raftqueue.http;
 
 import static io.raftqueue.http.RawHttp.assertStatus;
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -23,6 +24,7 @@ import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.util.List;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLHandshakeException;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.AutoClose;
@@ -111,8 +113,7 @@ class HttpsTest {
     void preferModeServesAndCountsInsecureRequests() throws Exception {
         Path access = directory.resolve("access.txt");
         String ops = AccessFile.addToken(access, "ops", List.of("admin"));
-        http = resources.add(Https.builder(node).access(access).start());
-        http.close();
+        Https.builder(node).access(access).start().close();
         http = resources.add(HttpAdapter.builder(node)
                 .address("localhost:0")
                 .tls(Https.tls().prefer())
@@ -121,8 +122,8 @@ class HttpsTest {
         assertStatus(201, plain(HELLO + "\r\nhello"));
         assertStatus(201, plain(HELLO + "Authorization: Bearer " + ops + "\r\n\r\nhello"));
         try (SSLSocket socket = connect("TLSv1.3")) {
-            socket.getOutputStream().write((HELLO + "\r\nhello").getBytes(java.nio.charset.StandardCharsets.US_ASCII));
-            assertThat(new String(socket.getInputStream().readNBytes(12), java.nio.charset.StandardCharsets.US_ASCII))
+            socket.getOutputStream().write((HELLO + "\r\nhello").getBytes(US_ASCII));
+            assertThat(new String(socket.getInputStream().readNBytes(12), US_ASCII))
                     .endsWith("201");
         }
         assertThat(queue.size()).isEqualTo(3);
@@ -146,7 +147,7 @@ class HttpsTest {
             next.writeTo(file);
             await().until(() -> certificate().equals(next.certificate()));
             assertThat(before).isNotEqualTo(next.certificate());
-            open.getOutputStream().write((HELLO + "\r\nhello").getBytes(java.nio.charset.StandardCharsets.US_ASCII));
+            open.getOutputStream().write((HELLO + "\r\nhello").getBytes(US_ASCII));
             assertThat(open.getInputStream().read()).isEqualTo('H');
         }
     }
@@ -178,36 +179,22 @@ class HttpsTest {
         Path access = directory.resolve("access.txt");
         AccessFile.addToken(access, "ops", List.of("admin"));
         String address = ":" + FreePorts.one();
+        Supplier<HttpAdapterBuilder> external = () -> HttpAdapter.builder(node).address(address);
+        assertRefused(
+                external.get(),
+                "neither encryption nor authentication",
+                ".tls(Tls.pem(Path.of(\"certs/node01.pem\")))",
+                "-insecure");
+        assertRefused(external.get().access(access), "no encryption");
+        assertRefused(external.get().tls(Https.tls()), "no authentication");
+        assertRefused(
+                external.get().tls(Https.tls().prefer()).access(access), "prefer()"); // it does not enforce tokens
+        assertRefused(HttpAdapter.builder(node).access(directory.resolve("none.txt")), "queue token NAME ROLES");
+    }
+
+    private static void assertRefused(HttpAdapterBuilder builder, String... texts) {
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> HttpAdapter.builder(node).address(address).start())
-                .withMessageContaining("neither encryption nor authentication")
-                .withMessageContaining(".tls(Tls.pem(Path.of(\"certs/node01.pem\")))")
-                .withMessageContaining("-insecure");
-        assertThatIllegalArgumentException()
-                .isThrownBy(() -> HttpAdapter.builder(node)
-                        .address(address)
-                        .access(access)
-                        .start())
-                .withMessageContaining("no encryption");
-        assertThatIllegalArgumentException()
-                .isThrownBy(() -> HttpAdapter.builder(node)
-                        .address(address)
-                        .tls(Https.tls())
-                        .start())
-                .withMessageContaining("no authentication");
-        assertThatIllegalArgumentException()
-                .as("prefer() does not enforce tokens")
-                .isThrownBy(() -> HttpAdapter.builder(node)
-                        .address(address)
-                        .tls(Https.tls().prefer())
-                        .access(access)
-                        .start()
-                        .close())
-                .withMessageContaining("prefer()");
-        assertThatIllegalArgumentException()
-                .isThrownBy(() -> HttpAdapter.builder(node)
-                        .access(directory.resolve("none.txt"))
-                        .start())
-                .withMessageContaining("queue token NAME ROLES");
+                .isThrownBy(() -> builder.start().close())
+                .withMessageContainingAll(texts);
     }
 }

@@ -55,11 +55,6 @@ class JobRoutesTest extends ServedNodeFixture {
                         .asText();
     }
 
-    private static void assertRefused(RawHttp.RawResponse response, String cause) {
-        assertStatus(400, response);
-        assertThat(response.text()).contains(cause);
-    }
-
     @Test
     void higherPrioritiesLeaveFirst() throws IOException {
         send("", "bulk");
@@ -101,9 +96,9 @@ class JobRoutesTest extends ServedNodeFixture {
         assertThat(text(request(cancel, ""))).isEqualTo("{'cancelled':false,'leasedId':'1'}");
         assertStatus(404, request("GET " + path + "/messages:find?name=other", ""));
         assertStatus(404, request("POST /queues/absent/messages:cancel?name=a", ""));
-        assertRefused(request("POST " + path + "/messages:cancel", ""), "name is missing");
-        assertRefused(request("POST " + path + "/messages:cancel?name=", ""), "name");
-        assertRefused(request("GET " + path + "/messages:find?name=", ""), "name");
+        assertStatus(400, request("POST " + path + "/messages:cancel", ""), "name is missing");
+        assertStatus(400, request("POST " + path + "/messages:cancel?name=", ""), "name");
+        assertStatus(400, request("GET " + path + "/messages:find?name=", ""), "name");
     }
 
     @Test
@@ -133,29 +128,19 @@ class JobRoutesTest extends ServedNodeFixture {
     @Test
     void invalidSendsAreRefusedByName() throws IOException {
         String future = "2999-01-01T00:00:00Z";
-        for (var query : Map.of(
-                        "priority=10",
-                        "priority",
-                        "priority=-1",
-                        "priority",
-                        "priority=1&group=g",
-                        "priority",
-                        "name=",
-                        "name",
-                        "name=a&group=g",
-                        "name",
-                        "keepExisting=true",
-                        "keepExisting",
-                        "at=tomorrow",
-                        "at is",
-                        "at=" + future,
-                        "at is",
-                        "at=2026-02-30T00:00:00Z",
-                        "its day",
-                        "delay=1s&at=" + future,
-                        "delay")
-                .entrySet()) {
-            assertRefused(send("?" + query.getKey(), "a"), query.getValue());
+        Map<String, String> causes = Map.ofEntries(
+                Map.entry("priority=10", "priority"),
+                Map.entry("priority=-1", "priority"),
+                Map.entry("priority=1&group=g", "priority"),
+                Map.entry("name=", "name"),
+                Map.entry("name=a&group=g", "name"),
+                Map.entry("keepExisting=true", "keepExisting"),
+                Map.entry("at=tomorrow", "at is"),
+                Map.entry("at=" + future, "at is"),
+                Map.entry("at=2026-02-30T00:00:00Z", "its day"),
+                Map.entry("delay=1s&at=" + future, "delay"));
+        for (var query : causes.entrySet()) {
+            assertStatus(400, send("?" + query.getKey(), "a"), query.getValue());
         }
         for (String field : List.of(
                 "'priority':10",
@@ -166,19 +151,21 @@ class JobRoutesTest extends ServedNodeFixture {
                 "'at':'soon'",
                 "'headers':{':name':'a'}")) {
             String cause = field.substring(1, field.indexOf('\'', 1)).replace("headers", ":name");
-            assertRefused(
+            assertStatus(
+                    400,
                     request(
                             "POST " + path + "/messages:batch",
                             "{'messages':[{'payload':1},{'payload':2," + field + "}]}"),
                     cause);
-            assertRefused(
+            assertStatus(
+                    400,
                     request(
                             "POST /messages",
                             "{'sends':[{'queue':'" + name + "','payload':1},{'queue':'" + name + "','payload':2,"
                                     + field + "}]}"),
                     cause);
         }
-        assertRefused(request("POST /messages", "{'sends':[]}"), "sends is empty");
+        assertStatus(400, request("POST /messages", "{'sends':[]}"), "sends is empty");
         assertThat(node.queueStats(name)).isNull();
     }
 
@@ -335,7 +322,8 @@ class JobRoutesTest extends ServedNodeFixture {
                 "'fifo':true",
                 "'fifo':1",
                 "'labels':[]")) {
-            assertRefused(
+            assertStatus(
+                    400,
                     request("PUT " + path, "{'paused':true," + invalid + "}"),
                     invalid.substring(1, invalid.indexOf('\'', 1)));
         }
@@ -345,7 +333,7 @@ class JobRoutesTest extends ServedNodeFixture {
 
     @Test
     void fifoAndLabelsAreShownAndCopied() throws IOException {
-        assertRefused(request("PUT " + path, "{'fifo':true,'deadLetterQueue':'absent'}"), "deadLetterQueue");
+        assertStatus(400, request("PUT " + path, "{'fifo':true,'deadLetterQueue':'absent'}"), "deadLetterQueue");
         assertThat(node.queueStats(name)).isNull();
         assertStatus(201, request("PUT " + path, "{'fifo':true,'lease':'5s','labels':{'tag:a':'1','tag:b':'2'}}"));
         json("PUT " + path, "{'labels':{'tag:a':null,'tag:c':''}}");

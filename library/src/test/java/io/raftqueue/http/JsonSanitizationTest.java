@@ -61,7 +61,7 @@ class JsonSanitizationTest extends ServedNodeFixture {
                 "GET /queues/default/messages")) {
             request("DELETE /queues/default", List.of(), null);
             request("POST /queues/default/messages", List.of(), json);
-            responses.add(request(route + "?payload=" + form, List.of(), "").text());
+            responses.add(request(route + "?payload=" + form, "").text());
         }
         return responses;
     }
@@ -93,8 +93,7 @@ class JsonSanitizationTest extends ServedNodeFixture {
     void embeddedFormDoesNotEmbedInvalidJson() throws IOException {
         request("POST /queues/q/messages", "{", "Content-Type: application/json");
 
-        assertThat(request("POST /queues/q/receive?payload=embedded", List.of(), "")
-                        .text())
+        assertThat(request("POST /queues/q/receive?payload=embedded", "").text())
                 .contains("\"payloadBase64\":\"ew==\"");
     }
 
@@ -103,7 +102,7 @@ class JsonSanitizationTest extends ServedNodeFixture {
         assertThat(receiveOnEveryRoute("{}", "raw"))
                 .allSatisfy(text -> assertThat(text).contains("\"status\":400", "it must be auto, exact"));
         for (String route : List.of("POST /queues/default/receive", "POST /queues/default/lease", "GET /recieve")) {
-            request(route + "?payload=", List.of(), "");
+            request(route + "?payload=", "");
         }
         assertThat(request("GET /recieve?payload=auto", List.of(), null).head())
                 .anyMatch(line -> line.startsWith("Message-Id"));
@@ -115,7 +114,7 @@ class JsonSanitizationTest extends ServedNodeFixture {
         for (Map.Entry<String, String> example : UNPAIRED_SURROGATES.entrySet()) {
             request("POST /queues/default/messages", List.of(), example.getKey());
             request("POST /queues/default/messages", List.of(), example.getKey());
-            RawHttp.RawResponse received = request("POST /queues/default/receive", List.of(), "");
+            RawHttp.RawResponse received = request("POST /queues/default/receive", "");
             assertThat(received.text()).contains("\"payload\":" + example.getValue() + ",\"payloadBase64\"");
             assertThat(messages(received).path(0).path("payloadBase64").binaryValue())
                     .isEqualTo(example.getKey().getBytes(StandardCharsets.UTF_8));
@@ -133,7 +132,7 @@ class JsonSanitizationTest extends ServedNodeFixture {
                     201, request("POST /queues/default/messages", List.of("Content-Type: application/json"), json));
         }
         RawHttp.RawResponse browsed = request("GET /queues/default/messages?limit=100", List.of(), null);
-        RawHttp.RawResponse leased = request("POST /queues/default/lease?max=100", List.of(), "");
+        RawHttp.RawResponse leased = request("POST /queues/default/lease?max=100", "");
         for (RawHttp.RawResponse response : List.of(browsed, leased)) {
             JsonNode messages = messages(response);
             assertThat(messages).hasSize(sent.size());
@@ -151,7 +150,7 @@ class JsonSanitizationTest extends ServedNodeFixture {
         }
         for (JsonNode message : messages(leased)) {
             String receipt = message.path("receipt").asText();
-            assertStatus(204, request("POST /queues/default/deliveries/" + receipt + "/release", List.of(), ""));
+            assertStatus(204, request("POST /queues/default/deliveries/" + receipt + "/release", ""));
         }
         for (int i = 0; i < sent.size(); i++) {
             assertThat(request("GET /recieve", List.of(), null).text())

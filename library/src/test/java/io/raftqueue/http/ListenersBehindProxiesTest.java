@@ -8,6 +8,7 @@ import io.raftqueue.Tls;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.node.ClusterFixture;
 import io.raftqueue.simulation.FaultProxy;
+import io.raftqueue.simulation.Resources;
 import io.raftqueue.simulation.ReverseProxy;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -34,7 +35,7 @@ class ListenersBehindProxiesTest {
     private static final int QUEUES = 20;
     private static final Duration INTERVAL = Duration.ofMillis(100);
 
-    private final List<AutoCloseable> resources = new ArrayList<>();
+    private final Resources resources = new Resources();
     private final List<FaultProxy> links = new ArrayList<>();
     private final List<Duration> delays = new CopyOnWriteArrayList<>();
     private ClusterFixture cluster;
@@ -47,28 +48,21 @@ class ListenersBehindProxiesTest {
         ReverseProxy.requireInstalled();
     }
 
-    private <T extends AutoCloseable> T closeLater(T resource) {
-        resources.add(0, resource);
-        return resource;
-    }
-
     @AfterEach
     void close() throws Exception {
         links.forEach(FaultProxy::thaw);
-        for (AutoCloseable resource : resources) {
-            resource.close();
-        }
+        resources.close();
     }
 
     private void start(String file, UnaryOperator<String> change) throws IOException {
-        cluster = closeLater(ClusterFixture.started(directory, 3));
+        cluster = resources.add(ClusterFixture.started(directory, 3));
         for (int i = 0; i < 3; i++) {
-            HttpAdapter http = closeLater(ShippedProxy.serve(cluster.nodes().get(i), i + 1, directory));
-            links.add(closeLater(FaultProxy.tcp(http.address())));
+            HttpAdapter http = resources.add(ShippedProxy.serve(cluster.nodes().get(i), i + 1, directory));
+            links.add(resources.add(FaultProxy.tcp(http.address())));
         }
-        ReverseProxy proxy = closeLater(ShippedProxy.start(
+        ReverseProxy proxy = resources.add(ShippedProxy.start(
                 file, change, links.stream().map(FaultProxy::address).toList(), directory));
-        RaftQueueClient client = closeLater(RaftQueueClient.builder()
+        RaftQueueClient client = resources.add(RaftQueueClient.builder()
                 .to(proxy.address().replace("http://127.0.0.1", "https://localhost"))
                 .tls(Tls.trust(directory.resolve("raftqueue-ca.pem")))
                 .open());

@@ -12,16 +12,14 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.client.http.Standby;
 import io.raftqueue.simulation.FaultProxy;
 import io.raftqueue.simulation.FreePorts;
-import io.raftqueue.simulation.TestAuthority;
+import io.raftqueue.simulation.Resources;
 import io.raftqueue.simulation.Threads;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -39,6 +37,9 @@ class LoneSendsTest extends ServedNodeFixture {
     @AutoClose
     private static HttpAdapter https;
 
+    @AutoClose
+    private final Resources resources = new Resources();
+
     private FaultProxy proxy;
     private RaftQueueClient proxied;
     private RaftQueue<String> queue;
@@ -48,24 +49,15 @@ class LoneSendsTest extends ServedNodeFixture {
         https = Https.builder(node).start();
     }
 
-    @AfterEach
-    void close() {
-        if (proxied != null) {
-            proxied.close();
-            proxy.close();
-        }
-    }
-
     /** Sends a first message, and returns the thread that then reads the idle connection. */
     private Thread connect(boolean tls) {
-        proxy = FaultProxy.tcp((tls ? https : http).address());
+        proxy = resources.add(FaultProxy.tcp((tls ? https : http).address()));
         RaftQueueClientBuilder builder =
                 RaftQueueClient.builder().to((tls ? "https" : "http") + "://localhost:" + proxy.port());
         if (tls) {
-            builder.tls(Tls.trust(
-                    TestAuthority.write(directory.resolve("ca.pem"), TestAuthority.pem(Https.AUTHORITY.certificate))));
+            builder.tls(Tls.trust(Https.AUTHORITY.writeCertificate(directory.resolve("ca.pem"))));
         }
-        proxied = builder.open();
+        proxied = resources.add(builder.open());
         queue = proxied.queue(name, PayloadCodec.string());
         queue.send("first");
         return awaitReader();
@@ -112,11 +104,6 @@ class LoneSendsTest extends ServedNodeFixture {
         return future.join();
     }
 
-    private List<String> stored() {
-        RaftQueue<String> local = node.queue(name, PayloadCodec.string());
-        return Stream.generate(local::poll).takeWhile(Objects::nonNull).toList();
-    }
-
     /** No other thread can send on the reader's connection, and there is no second one. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
@@ -128,7 +115,7 @@ class LoneSendsTest extends ServedNodeFixture {
         assertThat(awaitReader()).isSameAs(reader);
         assertThat(resultOf(sendWithCallback("third", () -> {}))).isSameAs(reader);
 
-        assertThat(stored()).containsExactly("first", "second", "third");
+        assertThat(stored(name)).containsExactly("first", "second", "third");
     }
 
     @Test
@@ -148,7 +135,7 @@ class LoneSendsTest extends ServedNodeFixture {
 
         released.complete(true);
         assertThat(resultOf(blocked)).isSameAs(reader);
-        assertThat(stored()).containsExactly("first", "second", "third", "fourth");
+        assertThat(stored(name)).containsExactly("first", "second", "third", "fourth");
     }
 
     @Test
@@ -198,7 +185,7 @@ class LoneSendsTest extends ServedNodeFixture {
 
         await().until(() -> !standsBy(reader));
         queue.send("second");
-        assertThat(stored()).containsExactly("first", "second");
+        assertThat(stored(name)).containsExactly("first", "second");
     }
 
     /** A service that is stopped by interrupt may still have thousands of messages to send. */
@@ -211,7 +198,7 @@ class LoneSendsTest extends ServedNodeFixture {
 
         sendInterrupted("third");
 
-        assertThat(stored()).containsExactly("first", "second", "third");
+        assertThat(stored(name)).containsExactly("first", "second", "third");
     }
 
     private void sendInterrupted(String message) {
@@ -234,6 +221,6 @@ class LoneSendsTest extends ServedNodeFixture {
 
         awaitReader();
         assertThat(resultOf(sendWithCallback("third", () -> {}))).isSameAs(reader);
-        assertThat(stored()).containsExactly("first", "second", "third");
+        assertThat(stored(name)).containsExactly("first", "second", "third");
     }
 }

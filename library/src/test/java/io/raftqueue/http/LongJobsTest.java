@@ -1,5 +1,8 @@
 package io.raftqueue.http;
 
+import static io.raftqueue.CancelResult.GONE;
+import static io.raftqueue.CancelResult.MARKED;
+import static io.raftqueue.CancelResult.REMOVED;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -7,7 +10,6 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.raftqueue.CancelResult;
 import io.raftqueue.CodecException;
 import io.raftqueue.Delivery;
 import io.raftqueue.ErrorCode;
@@ -125,7 +127,7 @@ class LongJobsTest extends ServedNodeFixture {
                 Worker unused =
                         queue.subscribe(WorkerOptions.of(1).onFailure(failures::add), 2, Duration.ZERO, batch -> {
                             if (batch.all().size() == 2) {
-                                assertThat(queue.cancel(1)).isEqualTo(CancelResult.MARKED);
+                                assertThat(queue.cancel(1)).isEqualTo(MARKED);
                                 throw new IOException(
                                         "wrapped",
                                         reportUntilStopped(batch.all().get(0)));
@@ -155,12 +157,7 @@ class LongJobsTest extends ServedNodeFixture {
         assertThat(queue.progress(1, String.class)).isNull();
 
         assertThat(LongStream.of(1, 1, 2, 2, 0).mapToObj(queue::cancel))
-                .containsExactly(
-                        CancelResult.MARKED,
-                        CancelResult.MARKED,
-                        CancelResult.REMOVED,
-                        CancelResult.GONE,
-                        CancelResult.GONE);
+                .containsExactly(MARKED, MARKED, REMOVED, GONE, GONE);
         current.extend(HOUR);
         assertThat(current.isCancelled()).isTrue();
         assertThat(reportUntilStopped(current).errorCause().code()).isEqualTo(ErrorCode.CANCELLED);
@@ -216,7 +213,7 @@ class LongJobsTest extends ServedNodeFixture {
         long id = topic.send("event");
 
         try (var log = new LoggedLines("io.raftqueue.internal.node.EffectWarnings")) {
-            assertThat(topic.cancel(id)).isEqualTo(CancelResult.GONE);
+            assertThat(topic.cancel(id)).isEqualTo(GONE);
             assertThat(log.drain()).singleElement().asString().contains("is a topic", name + "-audit");
         }
     }
@@ -383,8 +380,7 @@ class LongJobsTest extends ServedNodeFixture {
     }
 
     private static void assertProblem(RawHttp.RawResponse response, int status, String text) {
-        assertThat(response.status()).as(response.text()).isEqualTo(status);
-        assertThat(response.text()).contains(quoted(text));
+        RawHttp.assertStatus(status, response, quoted(text));
     }
 
     private JsonNode lease() throws IOException {

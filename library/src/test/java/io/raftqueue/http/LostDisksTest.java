@@ -4,13 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.RaftNode;
 import io.raftqueue.internal.node.ClusterFixture;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -21,11 +19,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(180)
 class LostDisksTest {
     private static JsonNode firstProblem(RaftNode node) throws IOException {
-        try (HttpAdapter http = HttpAdapter.builder(node).address("localhost:0").start()) {
-            return new ObjectMapper()
-                    .readTree(RawHttp.once(http.address(), "GET /overview HTTP/1.1", List.of(), null)
-                            .body())
-                    .at("/troubles/0");
+        try (HttpAdapter http = Loopback.serve(node)) {
+            return RawHttp.once(http.address(), "GET /overview", null).json().at("/troubles/0");
         }
     }
 

@@ -121,10 +121,7 @@ class OutcomeRoutesTest extends ServedNodeFixture {
     @ParameterizedTest
     @ValueSource(strings = {"result=42", "42", "{'url':'x'}", "{'result':NaN}", "{'result':1,'result':2}"})
     void aResultInAnotherFormIsRefusedWithTheRightOne(String body) throws IOException {
-        RawHttp.RawResponse refusal = request(leaseForAck(), body);
-
-        assertStatus(400, refusal);
-        assertThat(refusal.text()).contains("nothing was acknowledged", "{\\\"result\\\":");
+        assertStatus(400, request(leaseForAck(), body), "nothing was acknowledged", "{\\\"result\\\":");
         assertThat(outcome("")).isEqualTo(state("leased", ",'deliveryCount':1"));
     }
 
@@ -213,8 +210,7 @@ class OutcomeRoutesTest extends ServedNodeFixture {
         String kept = AccessFile.addToken(file, "kept", List.of("browse"));
         String withoutRevoked = Files.readString(file);
         String revoked = AccessFile.addToken(file, "revoked", List.of("browse"));
-        HttpAdapter guarded =
-                HttpAdapter.builder(node).address("localhost:0").access(file).start();
+        HttpAdapter guarded = Loopback.serve(node, file);
         try (RawHttp waiting = startWaiting(guarded, "Authorization: Bearer " + revoked + "\r\n")) {
             Files.writeString(file, withoutRevoked);
             assertStatus(401, waiting.read());

@@ -48,7 +48,7 @@ class PreferModeRolesTest {
 
     @Test
     void javaClientWithoutTheRoleIsCounted() throws IOException {
-        try (RaftQueueClient client = connect(sender)) {
+        try (RaftQueueClient client = Loopback.connect(http, sender)) {
             client.queue("other", PayloadCodec.string()).send("m");
             long afterSend = counted();
             assertThat(afterSend).isPositive();
@@ -60,7 +60,7 @@ class PreferModeRolesTest {
 
     @Test
     void javaClientWithinItsRolesIsNotCounted() throws IOException {
-        try (RaftQueueClient client = connect(sender)) {
+        try (RaftQueueClient client = Loopback.connect(http, sender)) {
             client.queue("orders", PayloadCodec.string()).send("m");
             assertThat(client.queues()).isNotEmpty();
         }
@@ -83,13 +83,6 @@ class PreferModeRolesTest {
         assertStatus(201, request("PUT /queues/orders", owner, "{\"deadLetterQueue\":\"other\"}"));
 
         assertThat(counted()).isEqualTo(1);
-    }
-
-    private RaftQueueClient connect(String token) {
-        return RaftQueueClient.builder()
-                .to("http://" + http.address())
-                .token(token)
-                .open();
     }
 
     private RawHttp.RawResponse request(String request, String token, String body) throws IOException {

@@ -92,7 +92,7 @@ class QueueRoutesTest extends ServedNodeFixture {
         for (Charset charset : List.of(StandardCharsets.UTF_8, StandardCharsets.ISO_8859_1)) { // curl, Python
             byte[] header = "Message-Header: who=M\u00fcller".getBytes(charset);
             request("POST /queues/q/messages?group=a", List.of(new String(header, StandardCharsets.ISO_8859_1)), "1");
-            assertThat(request("POST /queues/q/receive", List.of(), "").text())
+            assertThat(request("POST /queues/q/receive", "").text())
                     .contains(",\"group\":\"a\",\"headers\":{\"who\":\"M\u00fcller\"},\"payload\":1}");
         }
     }
@@ -127,13 +127,10 @@ class QueueRoutesTest extends ServedNodeFixture {
         long id = firstId("orders");
         assertThat(batch.text()).isEqualTo("{\"ids\":[\"%d\",\"%d\",\"%d\",\"%d\"]}\n", id, id + 1, id + 2, id + 3);
 
-        var received = request("POST /queues/orders/receive?max=10", List.of(), "");
-        assertThat(received.text().split("\"payload\":"))
-                .hasSize(5)
-                .satisfies(parts -> assertThat(parts[1]).startsWith("1}"))
-                .satisfies(parts -> assertThat(parts[2]).startsWith("{\"a\":[\"],[\"]}}"))
-                .satisfies(parts -> assertThat(parts[3]).startsWith("\"x,\\\"y\"}"))
-                .satisfies(parts -> assertThat(parts[4]).startsWith("[]}"));
+        var received = request("POST /queues/orders/receive?max=10", "");
+        assertThat(received.json().findValues("payload"))
+                .map(JsonNode::toString)
+                .containsExactly("1", "{\"a\":[\"],[\"]}", "\"x,\\\"y\"", "[]");
         assertThat(request("POST /queues/orders/messages:batch", List.of(), "[]")
                         .text())
                 .isEqualTo("{\"ids\":[]}\n");
@@ -162,9 +159,7 @@ class QueueRoutesTest extends ServedNodeFixture {
         assertStatus(204, request("PUT /queues/orders", List.of(), "{\"maxMessages\":2}"));
         request("POST /queues/orders/messages", List.of(), "1");
         request("POST /queues/orders/messages", List.of(), "2");
-        var full = request("POST /queues/orders/messages", List.of(), "3");
-        assertStatus(429, full);
-        assertThat(full.text()).contains("not-applied:queue-full");
+        assertStatus(429, request("POST /queues/orders/messages", List.of(), "3"), "not-applied:queue-full");
 
         assertThat(request("GET /queues/orders", List.of(), null).text())
                 .startsWith("{\"name\":\"orders\",\"depth\":2,")
@@ -173,7 +168,7 @@ class QueueRoutesTest extends ServedNodeFixture {
         assertThat(request("GET /queues", List.of(), null).text()).startsWith("{\"queues\":[{\"name\":\"orders\",");
         assertThat(request("DELETE /queues/orders/messages", List.of(), null).text())
                 .isEqualTo("{\"purged\":2}\n");
-        assertStatus(204, request("POST /queues/orders/receive", List.of(), ""));
+        assertStatus(204, request("POST /queues/orders/receive", ""));
         assertStatus(204, request("DELETE /queues/orders", List.of(), null));
         assertStatus(404, request("DELETE /queues/orders", List.of(), null));
     }
@@ -205,6 +200,6 @@ class QueueRoutesTest extends ServedNodeFixture {
 
     @Test
     void snapshotCanBeRequested() throws IOException {
-        assertStatus(204, request("POST /snapshot", List.of(), ""));
+        assertStatus(204, request("POST /snapshot", ""));
     }
 }

@@ -10,6 +10,7 @@ import java.io.InputStream;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
@@ -89,6 +90,14 @@ public final class RawHttp implements AutoCloseable {
         }
     }
 
+    /** Calls an action of the SQS API in JSON. In the body, an apostrophe stands for a quotation mark. */
+    public static RawResponse sqs(String address, String queue, String action, String body, String... headers)
+            throws IOException {
+        var all = new ArrayList<>(List.of(headers));
+        all.add("X-Amz-Target: AmazonSQS." + action);
+        return once(address, "POST /000000000000/" + queue, body.replace('\'', '"'), all.toArray(String[]::new));
+    }
+
     /** Sends a request without a body on a new connection, and leaves the response to the caller. */
     static RawHttp begin(String address, String request) throws IOException {
         var http = new RawHttp(address);
@@ -96,9 +105,10 @@ public final class RawHttp implements AutoCloseable {
         return http;
     }
 
-    /** Asserts the status of a response, and shows its body if it differs. */
-    public static void assertStatus(int expected, RawResponse response) {
+    /** Asserts the status of a response, and that its body has these texts. */
+    public static void assertStatus(int expected, RawResponse response, String... texts) {
         assertThat(response.status()).as(response::text).isEqualTo(expected);
+        List.of(texts).forEach(text -> assertThat(response.text()).contains(text));
     }
 
     public void write(String text) throws IOException {

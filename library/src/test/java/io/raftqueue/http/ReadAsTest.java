@@ -75,7 +75,7 @@ class ReadAsTest extends ServedNodeFixture {
                         .text())
                 .isEqualTo(first);
         request("POST /queues/q/messages", List.of("Idempotency-Key: \"a \\\"b\\\\\""), "x");
-        assertThat(request("POST /queues/q/receive?max=9", List.of(), "").text())
+        assertThat(request("POST /queues/q/receive?max=9", "").text())
                 .contains("\"key\":\"A-1\"", "\"key\":\"a \\\"b\\\\\"");
     }
 
@@ -92,14 +92,14 @@ class ReadAsTest extends ServedNodeFixture {
     void joinedMessageHeadersAreSplit(String header, String kept) throws IOException {
         byte[] sent = ("Message-Header: " + header).getBytes(StandardCharsets.UTF_8);
         request("POST /queues/q/messages", List.of(new String(sent, StandardCharsets.ISO_8859_1)), "x");
-        assertThat(request("POST /queues/q/receive", List.of(), "").text()).contains("\"headers\":" + kept);
+        assertThat(request("POST /queues/q/receive", "").text()).contains("\"headers\":" + kept);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"Sec-Fetch-Mode: cors", "User-Agent: Deno/2.1.4", "User-Agent: Bun/1.1.42"})
     void headersJoinedByFetchAreSplitDespiteSpaces(String fetch) throws IOException {
         request("POST /queues/q/messages", List.of(fetch, "Message-Header: who=John Doe, source=shop"), "x");
-        assertThat(request("POST /queues/q/receive", List.of(), "").text())
+        assertThat(request("POST /queues/q/receive", "").text())
                 .contains("\"headers\":{\"source\":\"shop\",\"who\":\"John Doe\"}");
     }
 
@@ -109,7 +109,7 @@ class ReadAsTest extends ServedNodeFixture {
         String json = "Message-Headers: {\"filter\": \"color, size=L\", \"who\": \"J\\u00f6rg\"}";
         request("POST /queues/q/messages", List.of(client, json), "x");
 
-        assertThat(request("POST /queues/q/receive", List.of(), "").text())
+        assertThat(request("POST /queues/q/receive", "").text())
                 .contains("\"headers\":{\"filter\":\"color, size=L\",\"who\":\"Jörg\"}");
     }
 
@@ -119,8 +119,7 @@ class ReadAsTest extends ServedNodeFixture {
         RawHttp.RawResponse response =
                 request("POST /queues/q/messages", List.of("Message-Header: kind=a", "Message-Headers: " + value), "x");
 
-        assertStatus(400, response);
-        assertThat(response.text()).contains("Message-Headers");
+        assertStatus(400, response, "Message-Headers");
     }
 
     /** The first send is what release 97e8cd0 stored for the request that is then retried. */
@@ -165,9 +164,9 @@ class ReadAsTest extends ServedNodeFixture {
     void listingThatIsCutSaysWhereToContinue() throws IOException {
         request("POST /queues/q/messages:batch", List.of(), "[1,2,3]");
 
-        assertThat(request("GET /queues/q/messages?limit=2", List.of(), "").header("Next-From"))
+        assertThat(request("GET /queues/q/messages?limit=2", "").header("Next-From"))
                 .isEqualTo(String.valueOf(firstId("q") + 2));
-        assertThat(request("GET /queues/q/messages?limit=3", List.of(), "").header("Next-From"))
+        assertThat(request("GET /queues/q/messages?limit=3", "").header("Next-From"))
                 .isNull();
     }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftqueue.QueueStats;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.internal.http.server.Routes;
+import io.raftqueue.simulation.TestFiles;
 import java.io.IOException;
 import java.net.URISyntaxException;
 import java.nio.charset.StandardCharsets;
@@ -17,7 +18,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -46,9 +46,7 @@ class RecordedRequestsTest extends ServedNodeFixture {
     private static List<Path> requests() throws IOException, URISyntaxException {
         var directory = Path.of(Objects.requireNonNull(RecordedRequestsTest.class.getResource("requests"))
                 .toURI());
-        try (Stream<Path> files = Files.list(directory)) {
-            return files.sorted().toList();
-        }
+        return TestFiles.list(directory);
     }
 
     private static List<Outcome> outcomes(Path table) throws IOException {
@@ -121,10 +119,8 @@ class RecordedRequestsTest extends ServedNodeFixture {
         node.awaitReady(Duration.ofSeconds(60));
         var mismatches = new ArrayList<String>();
         List<Path> files = requests();
-        List<Outcome> outcomes = outcomes(files.stream()
-                .filter(file -> file.toString().endsWith(".tsv"))
-                .findFirst()
-                .orElseThrow());
+        List<Outcome> outcomes =
+                outcomes(TestFiles.list(files.get(0).getParent(), ".tsv").get(0));
         var used = new ArrayList<Outcome>();
         for (Path file : files) {
             String name = file.getFileName().toString();

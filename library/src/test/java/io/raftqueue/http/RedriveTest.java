@@ -47,8 +47,7 @@ class RedriveTest extends ServedNodeFixture {
     }
 
     private RedriveStatus awaitLatest(RedriveStatus.State state) {
-        return await().atMost(WAIT)
-                .until(() -> orders.deadLetters().redrives().get(0), status -> status.state() == state);
+        return await().until(() -> orders.deadLetters().redrives().get(0), status -> status.state() == state);
     }
 
     @Test
@@ -56,7 +55,7 @@ class RedriveTest extends ServedNodeFixture {
         orders.configure(settings -> settings.deadLetterQueue(parked.name()));
         fail("named", SendOptions.none().name("n").key("k").header("h", "v"));
         fail("urgent", SendOptions.none().priority(5));
-        await().atMost(WAIT).until(() -> parked.size() == 2);
+        awaitParked(2);
         long newer = orders.send("newer", SendOptions.none().name("n"));
 
         orders.deadLetters().redrive(RedriveOptions.byError(RedriveOptions.errorId("no customer 99")));
@@ -81,8 +80,7 @@ class RedriveTest extends ServedNodeFixture {
         assertThat(orders.deadLetters().cancelRedrive(11)).isNull();
         other.configure(settings -> settings.maxMessages(9));
 
-        await().atMost(WAIT)
-                .until(() -> orders.deadLetters().redrives().stream().allMatch(RedriveStatus::hasEnded));
+        await().until(() -> orders.deadLetters().redrives().stream().allMatch(RedriveStatus::hasEnded));
         assertThat(other.browse(9)).extracting(Message::payload).containsExactly("a", "b", "c");
     }
 
@@ -92,7 +90,7 @@ class RedriveTest extends ServedNodeFixture {
         node.queue(parked.name(), PayloadCodec.bytes()).sendAll(Collections.nCopies(2_500, new byte[] {(byte) 0xff}));
         orders.configure(settings -> settings.deadLetterQueue(parked.name()));
         List.of("a", "b", "c").forEach(payload -> fail(payload, SendOptions.none()));
-        await().atMost(WAIT).until(() -> parked.size() == 2_503);
+        awaitParked(2_503);
 
         List<MessageStatus<String>> moved = orders.deadLetters().browseMoved(2);
         orders.deadLetters()
@@ -113,7 +111,7 @@ class RedriveTest extends ServedNodeFixture {
         bytes.send(new byte[] {(byte) 0xff});
         bytes.leaseAsync(WAIT).join().reject("no");
         fail("a", SendOptions.none());
-        await().atMost(WAIT).until(() -> parked.size() == 2);
+        awaitParked(2);
 
         assertThat(orders.deadLetters().browseMoved(2))
                 .map(dead -> dead.message().payload())
@@ -155,6 +153,6 @@ class RedriveTest extends ServedNodeFixture {
     }
 
     private void awaitParked(long count) {
-        await().atMost(WAIT).pollInterval(Duration.ofMillis(5)).until(() -> parked.size() == count);
+        await().until(() -> parked.size() == count);
     }
 }

@@ -50,8 +50,7 @@ class ReleaseRetryTest {
     @Test
     void failedReleasesAreRetried() throws IOException {
         node.queue("q", PayloadCodec.string()).sendAll(Collections.nCopies(4, "x".repeat(900_000)));
-        try (var client = new RawHttp(http.address())) {
-            client.write("POST /queues/q/lease?max=4&lease=12h HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n");
+        try (var unused = RawHttp.begin(http.address(), "POST /queues/q/lease?max=4&lease=12h")) {
             await().until(() -> node.queueStats("q").leased() == 4);
         }
         await().until(() -> node.queueStats("q").depth() == 4);

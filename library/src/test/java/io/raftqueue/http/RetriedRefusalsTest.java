@@ -47,10 +47,7 @@ class RetriedRefusalsTest {
         Path access = directory.resolve("access.txt");
         String token = AccessFile.addToken(access, "shop", List.of("admin", "rate=1/m"));
         try (RaftNode node = TestNodes.temporary();
-                HttpAdapter http = HttpAdapter.builder(node)
-                        .address("localhost:0")
-                        .access(access)
-                        .start();
+                HttpAdapter http = Loopback.serve(node, access);
                 RaftQueueClient client = RaftQueueClient.builder()
                         .to(http.address())
                         .token(token)
@@ -66,8 +63,7 @@ class RetriedRefusalsTest {
             int leader = cluster.leader();
             RaftNode removed = cluster.node(leader % 2 + 1);
             cluster.node(leader).remove(removed.id(), false, WAIT).join();
-            HttpAdapter http =
-                    HttpAdapter.builder(removed).address("localhost:0").start();
+            HttpAdapter http = Loopback.serve(removed);
             try (RaftQueueClient client = RaftQueueClient.builder()
                     .to(http.address())
                     .timeout(TIMEOUT)

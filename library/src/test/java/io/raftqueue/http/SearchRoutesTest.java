@@ -3,7 +3,6 @@ package io.raftqueue.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.SendOptions;
 import io.raftqueue.internal.node.SingleNodeFixture;
@@ -34,7 +33,7 @@ class SearchRoutesTest {
     private JsonNode json(String method, String path) throws IOException {
         RawHttp.RawResponse response = request(method, "orders/" + path);
         assertThat(response.status()).as(response.text()).isEqualTo(200);
-        return new ObjectMapper().readTree(response.body());
+        return response.json();
     }
 
     /** Follows the cursor to the end, and returns all responses. */

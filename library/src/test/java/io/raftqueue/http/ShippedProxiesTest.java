@@ -1,7 +1,6 @@
 package io.raftqueue.http;
 
 import static io.raftqueue.http.RawHttp.assertStatus;
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -76,8 +75,7 @@ class ShippedProxiesTest {
 
     private RawHttp beginLongPoll() throws IOException {
         node.configureQueue("orders", settings -> settings).join(); // a receive from a missing queue gets 404
-        var receiver = new RawHttp(address);
-        receiver.write("POST /queues/orders/receive?wait=10m HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n");
+        var receiver = RawHttp.begin(address, "POST /queues/orders/receive?wait=10m");
         await().until(() -> fixture.waiting("orders") == 1);
         return receiver;
     }
@@ -194,7 +192,6 @@ class ShippedProxiesTest {
     }
 
     private RawHttp.RawResponse postFromBrowser(String... headers) throws IOException {
-        return RawHttp.once(
-                address, "POST /queues/orders/messages HTTP/1.1", List.of(headers), "order".getBytes(UTF_8));
+        return RawHttp.once(address, "POST /queues/orders/messages", "order", headers);
     }
 }

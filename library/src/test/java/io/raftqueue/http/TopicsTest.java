@@ -57,9 +57,7 @@ class TopicsTest extends ServedNodeFixture {
     }
 
     private static JsonNode get(String path) throws IOException {
-        RawHttp.RawResponse response = request("GET " + path, "");
-        assertStatus(200, response);
-        return response.json();
+        return json("GET " + path, "");
     }
 
     /** Both subscribers are then full: billing blocks, and emails drops. */
@@ -162,8 +160,7 @@ class TopicsTest extends ServedNodeFixture {
                         "POST /queues/source/deliveries/"
                                 + local("source").lease().receipt() + "/ack",
                         sends))) {
-            assertStatus(429, refused);
-            assertThat(refused.text()).contains("queue-full", "subscriber " + billing + " of topic " + name);
+            assertStatus(429, refused, "queue-full", "subscriber " + billing + " of topic " + name);
         }
     }
 
@@ -220,10 +217,7 @@ class TopicsTest extends ServedNodeFixture {
             POST | :convert | {'subscriptions':[{'queue':'b'},{'queue':'b'}]}   | twice
             """)
     void aBadRequestChangesNothing(String method, String suffix, String body, String cause) throws IOException {
-        RawHttp.RawResponse refused = request(method + " " + path + "/subscriptions" + suffix, body);
-
-        assertStatus(400, refused);
-        assertThat(refused.text()).contains(cause);
+        assertStatus(400, request(method + " " + path + "/subscriptions" + suffix, body), cause);
         assertThat(node.queues()).isEmpty();
     }
 

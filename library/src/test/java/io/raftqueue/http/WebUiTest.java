@@ -26,6 +26,7 @@ import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.base.access.AccessFile;
 import io.raftqueue.internal.model.settings.QueueSetting;
+import io.raftqueue.internal.node.ClusterFixture;
 import io.raftqueue.internal.node.TestTransport;
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.SampleSettings;
@@ -39,7 +40,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -50,6 +50,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
@@ -74,7 +75,7 @@ class WebUiTest {
     @TempDir
     static Path directory;
 
-    private static final List<RaftNode> NODES = new ArrayList<>();
+    private static ClusterFixture cluster;
     private static final List<HttpAdapter> HTTPS = new ArrayList<>();
     private static Chromium chromium;
     private static String url;
@@ -82,25 +83,13 @@ class WebUiTest {
     @BeforeAll
     static void start() throws InterruptedException {
         chromium = new Chromium();
-        List<Integer> ports = FreePorts.of(6);
-        String[] members = IntStream.range(0, 3)
-                .mapToObj(i -> "node0" + (i + 1) + "=localhost:" + ports.get(i))
-                .toArray(String[]::new);
-        for (int i = 0; i < 3; i++) {
-            String id = "node0" + (i + 1);
-            String http = "localhost:" + ports.get(3 + i);
-            RaftNode node = RaftNode.builder()
-                    .transport(TestTransport.SELECTED)
-                    .id(id)
-                    .directory(directory.resolve(id))
-                    .members(members)
-                    .raftAddress("localhost:" + ports.get(i))
-                    .httpAddress(http)
-                    .start();
-            NODES.add(node);
-            HTTPS.add(HttpAdapter.builder(node).address(http).start());
-        }
-        for (RaftNode node : NODES) {
+        List<Integer> httpPorts = FreePorts.of(3);
+        cluster = new ClusterFixture(directory, 3)
+                .with((node, builder) -> builder.httpAddress("localhost:" + httpPorts.get(node - 1)));
+        for (RaftNode node : cluster.startAll().nodes()) {
+            HTTPS.add(HttpAdapter.builder(node)
+                    .address("localhost:" + httpPorts.get(HTTPS.size()))
+                    .start());
             node.awaitReady(Duration.ofSeconds(60));
         }
         url = "http://" + HTTPS.get(0).address() + "/";
@@ -109,12 +98,19 @@ class WebUiTest {
     @AfterAll
     static void stop() {
         HTTPS.forEach(HttpAdapter::close);
-        NODES.forEach(RaftNode::close);
         HTTPS.clear(); // a failed test is rerun in the same JVM
-        NODES.clear();
         if (chromium != null) {
             chromium.close();
+            cluster.close();
         }
+    }
+
+    @BeforeEach
+    void deleteQueues() {
+        cluster.node(1).queues().stream()
+                .map(queue -> cluster.node(1).deleteQueue(queue.name()))
+                .toList()
+                .forEach(CompletableFuture::join);
     }
 
     @AfterEach
@@ -125,7 +121,7 @@ class WebUiTest {
     }
 
     private static RaftQueue<String> queue(String name) {
-        return NODES.get(0).queue(name, PayloadCodec.string());
+        return cluster.node(1).queue(name, PayloadCodec.string());
     }
 
     private static Page open(String path) {
@@ -143,13 +139,20 @@ class WebUiTest {
         Chromium.advance(page, timeout);
     }
 
+    private static void assertTexts(Page page, String selector, String... texts) {
+        assertThat(page.locator(selector)).hasText(texts);
+    }
+
     private static Locator button(Page page, String name) {
         return page.getByRole(
                 AriaRole.BUTTON, new Page.GetByRoleOptions().setName(name).setExact(true));
     }
 
-    private static void deadLetter(RaftQueue<String> queue, String error) {
-        Objects.requireNonNull(queue.leaseAsync(Duration.ofSeconds(10)).join()).reject(error);
+    /** Sends a message to a queue without ready ones, rejects it, and returns its ID. */
+    private static long deadLetter(RaftQueue<String> queue, String payload, String error) {
+        long id = queue.send(payload);
+        queue.leaseAsync(Duration.ofSeconds(10)).join().reject(error);
+        return id;
     }
 
     /** Runs first, on the empty cluster. Its screenshot is the one in the manual: copy it to server-launcher/docs. */
@@ -159,7 +162,8 @@ class WebUiTest {
         Map<String, Integer> backlog = Map.of("emails", 1_240, "invoices", 37, "thumbnails", 310);
         backlog.forEach((name, size) -> queue(name).sendAll(Collections.nCopies(size, "message")));
         // Only the leader knows the lag of every member.
-        Page page = chromium.open("http://" + NODES.get(0).status().leaderHttpAddress() + "/", 1100, ColorScheme.LIGHT);
+        Page page =
+                chromium.open("http://" + cluster.node(1).status().leaderHttpAddress() + "/", 1100, ColorScheme.LIGHT);
         page.setViewportSize(1100, 650);
         try (Worker emails =
                         queue("emails").subscribe(1, delivery -> queue("emails").send(delivery.payload()));
@@ -168,8 +172,7 @@ class WebUiTest {
             for (int refresh = 0; refresh < 4; refresh++) { // rates need a few samples
                 page.waitForResponse(response -> response.url().contains("overview"), () -> {});
             }
-            assertThat(page.locator("table.queues tbody th"))
-                    .hasText(new String[] {"emails", "invoices", "thumbnails"});
+            assertTexts(page, "table.queues tbody th", "emails", "invoices", "thumbnails");
             assertThat(page.locator(".members")).containsText("node03");
             assertThat(page.locator("table.queues tbody th").last())
                     .isInViewport(new LocatorAssertions.IsInViewportOptions().setRatio(1));
@@ -180,7 +183,6 @@ class WebUiTest {
                     .isEqualTo(List.of());
             page.screenshot(new Page.ScreenshotOptions().setPath(Path.of("target/web-ui.png")));
         }
-        backlog.keySet().forEach(name -> NODES.get(0).deleteQueue(name).join());
     }
 
     @Test
@@ -188,16 +190,15 @@ class WebUiTest {
         String address = HTTPS.get(0).address();
         RawHttp.once(address, "PUT /queues/jobs-failed", "{\"labels\":{\"tag:team\":\"shop\"}}");
         RawHttp.once(address, "PUT /queues/jobs", "{\"deadLetterQueue\":\"jobs-failed\",\"rateLimit\":\"1/h\"}");
-        long poison = queue("jobs").send("poison");
-        deadLetter(queue("jobs"), "no address");
+        long poison = deadLetter(queue("jobs"), "poison", "no address");
         queue("jobs").send("bulk");
         queue("jobs").send("call back", SendOptions.none().name("reminder-17").priority(5));
 
         Page page = open("#/queues/jobs");
         assertThat(page.locator(".facts")).containsText("held back by rateLimit=1/h");
-        assertThat(page.locator("summary .tag")).hasText(new String[] {"priority 5", "reminder-17"});
+        assertTexts(page, "summary .tag", "priority 5", "reminder-17");
         page.navigate(url + "#/queues/jobs/search?name=reminder-17");
-        assertThat(page.locator("summary .line")).hasText(new String[] {"call back"});
+        assertTexts(page, "summary .line", "call back");
 
         page.navigate(url + "#/queues/jobs/settings");
         page.locator("[name=rateLimit]").fill("");
@@ -214,8 +215,6 @@ class WebUiTest {
         assertThat(page.locator(".detail")).containsText("message " + poison + " of jobs, after 1 delivery");
         page.navigate(url + "#/queues/jobs-failed/settings");
         assertThat(page.locator(".settings dl")).containsText("Label tag:team");
-        List.of("jobs", "jobs-failed")
-                .forEach(name -> NODES.get(0).deleteQueue(name).join());
     }
 
     @Test
@@ -244,9 +243,8 @@ class WebUiTest {
         page.locator(".issues li", new Page.LocatorOptions().setHasText("refuses sends of tenant acme/eu"))
                 .getByRole(AriaRole.LINK)
                 .click();
-        assertThat(page.locator(".tenants tbody a")).hasText(new String[] {"acme/eu", "<b>small</b> & co"});
-        assertThat(page.locator(".tenants .tag"))
-                .hasText(new String[] {"throttled by tenantMaxLeased", "refused by tenantMaxMessages"});
+        assertTexts(page, ".tenants tbody a", "acme/eu", "<b>small</b> & co");
+        assertTexts(page, ".tenants .tag", "throttled by tenantMaxLeased", "refused by tenantMaxMessages");
         page.screenshot(new Page.ScreenshotOptions().setPath(Path.of("target/web-ui-tenants.png")));
 
         button(page, "Purge tenant acme/eu").click();
@@ -257,10 +255,9 @@ class WebUiTest {
 
         page.locator(".tenants tbody a", new Page.LocatorOptions().setHasText("small"))
                 .click();
-        assertThat(page.locator("summary .line")).hasText(new String[] {"hello"});
+        assertTexts(page, "summary .line", "hello");
         page.locator("summary").click();
         assertThat(page.locator(".detail dl")).containsText("Tenant<b>small</b> & co");
-        NODES.get(0).deleteQueue("shared").join();
     }
 
     @Test
@@ -277,7 +274,7 @@ class WebUiTest {
         events.send("b");
 
         Page page = open("#/queues/events");
-        assertThat(page.locator(".subscribers .tag")).hasText(new String[] {"drops messages", "", "blocks sends"});
+        assertTexts(page, ".subscribers .tag", "drops messages", "", "blocks sends");
         assertThat(page.locator(".subscribers .filter").nth(1)).hasText("region starts with eu-; type is <b>paid</b>");
         assertThat(page.locator(".held")).containsText("still holds 2 messages");
         assertThat(page.locator(".heading .tag")).hasText("topic blocked by events-search");
@@ -285,13 +282,10 @@ class WebUiTest {
 
         queue("events-search").purge();
         poll(page);
-        assertThat(page.locator(".subscribers .tag")).hasText(new String[] {"drops messages", "", ""});
+        assertTexts(page, ".subscribers .tag", "drops messages", "", "");
         page.locator(".subscribers a").last().click();
         assertThat(page.locator(".topics")).hasText("Subscribes to events");
         assertThat(page.locator(".subscribers")).isHidden();
-        for (String name : List.of("events", "events-billing", "events-audit", "events-search")) {
-            NODES.get(0).deleteQueue(name).join();
-        }
     }
 
     @Test
@@ -318,8 +312,7 @@ class WebUiTest {
         page.locator(".outcome a").click();
         assertThat(page.locator("h1")).containsText("exports-failed");
         assertThat(page.locator(".detail pre")).hasText("bad");
-        NODES.get(0).deleteQueue("exports").join();
-        NODES.get(0).deleteQueue("exports-failed").join();
+        cluster.node(1).deleteQueue("exports-failed").join();
     }
 
     @Test
@@ -343,7 +336,6 @@ class WebUiTest {
         button(page, "Purge 1 message").press("Enter");
         assertThat(page.getByText("No ready messages")).isVisible();
         assertThat(page.locator(".tabs [aria-current]")).isFocused();
-        NODES.get(0).deleteQueue("keyed").join();
     }
 
     @Test
@@ -374,15 +366,12 @@ class WebUiTest {
         button(page, "Delete queue").click();
         assertThat(page.locator("dialog")).containsText("ends its subscription to sales");
         page.screenshot(new Page.ScreenshotOptions().setPath(Path.of("target/web-ui-delete.png")));
-        NODES.get(0).deleteQueue("sales").join();
-        NODES.get(0).deleteQueue("ledger").join();
     }
 
     @Test
     void htmlInMessagesIsEscaped() {
         String evil = "<img src=x onerror=\"document.title='owned'\"><script>document.title='owned'</script>";
-        queue("html").send(evil);
-        deadLetter(queue("html"), evil);
+        deadLetter(queue("html"), evil, evil);
         queue("html").send(evil);
         Page page = open("#/queues/html");
         page.locator("summary").first().click();
@@ -397,7 +386,7 @@ class WebUiTest {
 
     @Test
     void messagesAreShownAsTheyWereSent() {
-        NODES.get(0).queue("forms", PayloadCodec.json(Object.class));
+        cluster.node(1).queue("forms", PayloadCodec.json(Object.class));
         Page page = open("#/queues/forms");
         assertThat(page.locator(".none").first()).containsText("There is no queue forms");
         send(page, "{\"id\":12345678901234567890,\"price\":1.0,\"all\":[]}");
@@ -409,21 +398,19 @@ class WebUiTest {
     @Test
     void directionOverridesAreShownInsteadOfApplied() {
         RaftQueue<String> queue = queue("reversed");
-        queue.send("a\u202eb");
-        deadLetter(queue, "failed \u202e");
+        deadLetter(queue, "a\u202eb", "failed \u202e");
 
         Page page = open("#/queues/reversed/dead");
 
         assertThat(page.locator("table.errors")).containsText("failed \\u202e");
         assertThat(page.locator("summary .line")).hasText("a\\u202eb");
-        queue.deadLetters().purge();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"application/json", "text/vnd.order+json; charset=utf-8"})
     void saveGivesTheStoredBytes(String contentType) throws IOException {
         byte[] stored = "{ \"a\" : 1 }\n".getBytes(StandardCharsets.UTF_8);
-        long id = NODES.get(0)
+        long id = cluster.node(1)
                 .queue("saved", PayloadCodec.raw())
                 .send(new EncodedMessage(0, stored, contentType, Map.of(), Instant.EPOCH, null));
         Page page = open("#/queues/saved/search?id=" + id);
@@ -444,8 +431,7 @@ class WebUiTest {
     void deadLettersAreRequeuedAndPurgedAfterConfirmation() {
         RaftQueue<String> orders = queue("orders");
         for (int i = 0; i < 3; i++) {
-            orders.send("order " + i);
-            deadLetter(orders, "no such customer");
+            deadLetter(orders, "order " + i, "no such customer");
         }
         Page page = open("");
         page.locator(".issues")
@@ -456,7 +442,7 @@ class WebUiTest {
         page.locator("summary").first().click();
         button(page, "Requeue").click();
         assertThat(page.locator("summary")).hasCount(2);
-        assertThat(NODES.get(0).queueStats("orders").depth()).isEqualTo(1);
+        assertThat(cluster.node(1).queueStats("orders").depth()).isEqualTo(1);
         assertThat(link(page, "Dead 2")).isVisible();
 
         button(page, "Purge…").click();
@@ -483,13 +469,12 @@ class WebUiTest {
         button(page, "Purge…").click();
 
         assertThat(page.locator("dialog h2")).hasText("Purge 3 messages of growing?");
-        NODES.get(0).deleteQueue("growing").join();
     }
 
     @Test
     void loadingTabNeitherShowsNorBlocksAnotherTab() {
-        queue("tabs").sendAll(List.of("dead", "ready"));
-        deadLetter(queue("tabs"), "it failed");
+        deadLetter(queue("tabs"), "dead", "it failed");
+        queue("tabs").send("ready");
         Page page = open("#/queues/tabs");
         assertThat(page.locator("summary .line")).hasText("ready");
         page.route(request -> request.contains("state=dead"), unanswered -> {});
@@ -500,7 +485,6 @@ class WebUiTest {
         assertThat(page.locator(".body")).hasText("Loading…");
         link(page, "Leased 0").click();
         assertThat(page.locator(".body")).containsText("No leased messages.");
-        NODES.get(0).deleteQueue("tabs").join();
     }
 
     @Test
@@ -524,13 +508,11 @@ class WebUiTest {
         held.get(0).resume();
 
         assertThat(page.locator("summary")).hasCount(2);
-        NODES.get(0).deleteQueue("reloaded").join();
     }
 
     @Test
     void tabOffersRefreshAfterAFailedLoad() {
-        queue("dropped").send("dead");
-        deadLetter(queue("dropped"), "it failed");
+        deadLetter(queue("dropped"), "dead", "it failed");
         Page page = open("#/queues/dropped");
         page.route(request -> request.contains("state=dead"), Route::abort);
         link(page, "Dead 1").click();
@@ -540,7 +522,6 @@ class WebUiTest {
         button(page, "Refresh").click();
 
         assertThat(page.locator("summary .line")).hasText("dead");
-        NODES.get(0).deleteQueue("dropped").join();
     }
 
     private static Locator link(Page page, String name) {
@@ -553,11 +534,11 @@ class WebUiTest {
         RaftQueue<String> parcels = queue("parcels");
         var ids = new ArrayList<Long>();
         for (int i = 1; i <= 5; i++) {
-            ids.add(parcels.send("parcel " + i));
-            deadLetter(parcels, i <= 3 ? "<b>no street " + i + "\n\tat Labels.print" : "too heavy");
+            ids.add(deadLetter(
+                    parcels, "parcel " + i, i <= 3 ? "<b>no street " + i + "\n\tat Labels.print" : "too heavy"));
         }
         Page page = open("#/queues/parcels/dead");
-        assertThat(page.locator(".errors tbody th")).hasText(new String[] {"<b>no street #", "too heavy"});
+        assertTexts(page, ".errors tbody th", "<b>no street #", "too heavy");
         page.locator("summary").first().click();
         assertThat(page.locator(".detail .error-text").innerText()).contains("1\n\tat Labels");
         button(page, "Edit and requeue…").click();
@@ -581,15 +562,13 @@ class WebUiTest {
         assertThat(parcels.deadLetters().browse(9))
                 .extracting(dead -> dead.message().id())
                 .containsExactly(ids.get(3));
-        NODES.get(0).deleteQueue("parcels").join();
     }
 
     @Test
     void errorGroupsStayUsableDuringARecount() {
         RaftQueue<String> refunds = queue("refunds");
         for (String error : List.of("declined", "declined", "declined", "declined", "expired", "expired")) {
-            refunds.send("refund");
-            deadLetter(refunds, error);
+            deadLetter(refunds, "refund", error);
         }
         Page page = open("#/queues/refunds/dead");
         Locator counts = page.locator(".errors tbody td:nth-child(2)");
@@ -623,7 +602,6 @@ class WebUiTest {
         assertThat(page.getByText("These counts may be outdated")).isHidden();
         button(page, "Delete these…").click();
         assertThat(page.locator("dialog h2")).hasText("Delete 3 dead letters with this error?");
-        NODES.get(0).deleteQueue("refunds").join();
     }
 
     @Test
@@ -632,11 +610,10 @@ class WebUiTest {
         RaftQueue<String> review = queue("letters-review");
         review.configure(settings -> settings.maxMessages(2));
         for (char key = 'a'; key <= 'u'; key++) {
-            letters.send("to " + key);
-            deadLetter(letters, "KeyError: '" + key + "'");
+            deadLetter(letters, "to " + key, "KeyError: '" + key + "'");
         }
         Page page = open("#/queues/letters/dead");
-        assertThat(page.locator(".errors tbody th")).hasText(new String[] {"KeyError: '***'"});
+        assertTexts(page, ".errors tbody th", "KeyError: '***'");
 
         button(page, "Requeue these…").click();
         page.getByLabel("To queue").fill(review.name());
@@ -653,14 +630,11 @@ class WebUiTest {
         assertThat(page.locator(".redrive b")).hasText("Redrive 1: cancelled");
         assertThat(page.locator("summary")).hasCount(19);
         assertThat(review.browse(9)).extracting(Message::payload).containsExactly("to a", "to b");
-        List.of(letters, review)
-                .forEach(each -> NODES.get(0).deleteQueue(each.name()).join());
     }
 
     @Test
     void redrivesAreShownAfterAPollThatGetsNoResponse() throws IOException {
-        queue("stalled").send("a");
-        deadLetter(queue("stalled"), "it failed");
+        deadLetter(queue("stalled"), "a", "it failed");
         RawHttp.once(HTTPS.get(0).address(), "POST /queues/stalled/redrives?all=true", "");
         Page page = open("");
         var polls = new AtomicInteger();
@@ -674,7 +648,6 @@ class WebUiTest {
         timeOut(page, polls, READ_TIMEOUT);
 
         assertThat(page.locator(".redrive b")).hasText("Redrive 1: completed");
-        NODES.get(0).deleteQueue("stalled").join();
     }
 
     @Test
@@ -684,8 +657,7 @@ class WebUiTest {
         parked.configure(settings -> settings);
         bills.configure(settings -> settings.deadLetterQueue(parked.name()));
         for (String payload : List.of("a1", "typo", "a2", "last")) {
-            bills.send(payload);
-            deadLetter(bills, payload.startsWith("a") ? "cannot ship\nCaused by: refused" : "malformed");
+            deadLetter(bills, payload, payload.startsWith("a") ? "cannot ship\nCaused by: refused" : "malformed");
         }
         Page page = open("#/queues/bills");
         assertThat(page.locator(".tabs")).containsText("Dead 4");
@@ -700,20 +672,17 @@ class WebUiTest {
         assertThat(page.locator("#toast")).containsText("was changed");
 
         page.navigate(url + "#/queues/bills/dead");
-        assertThat(page.locator("table.errors tbody th"))
-                .hasText(new String[] {"cannot ship … Caused by: refused", "malformed"});
-        assertThat(page.locator("summary .line")).hasText(new String[] {"a1", "a2", "last"});
+        assertTexts(page, "table.errors tbody th", "cannot ship … Caused by: refused", "malformed");
+        assertTexts(page, "summary .line", "a1", "a2", "last");
         button(page, "Requeue these…").first().click();
         button(page, "Requeue 2 dead letters").click();
-        assertThat(page.locator("summary .line")).hasText(new String[] {"last"});
+        assertTexts(page, "summary .line", "last");
         button(page, "Purge…").click();
         page.locator("dialog button.danger").click();
         assertThat(page.locator("#toast")).containsText("Deleted 1 dead letter.");
 
         assertThat(bills.browse(9)).extracting(Message::payload).containsExactly("fixed", "a1", "a2");
         assertThat(parked.browse(9)).extracting(Message::payload).containsExactly("foreign");
-        List.of(bills, parked)
-                .forEach(each -> NODES.get(0).deleteQueue(each.name()).join());
     }
 
     @Test
@@ -744,13 +713,12 @@ class WebUiTest {
         button(page, "Cancel job").click();
         assertThat(page.locator("#toast")).containsText("stays leased until its handler stops");
         poll(page);
-        assertThat(page.locator("summary .tag")).hasText(new String[] {"cancelled"});
+        assertTexts(page, "summary .tag", "cancelled");
         assertThat(button(page, "Cancel job…")).hasCount(0);
         orders.release();
         poll(page);
         assertThat(progress.locator("progress")).hasCount(0);
         assertThat(exports.find(orders.id())).isNull();
-        NODES.get(0).deleteQueue("exports").join();
     }
 
     @Test
@@ -776,7 +744,6 @@ class WebUiTest {
         button(page, "End lease…").click();
         button(page, "End lease").click();
         assertThat(page.locator(".body .none")).hasText("No leased messages.");
-        NODES.get(0).deleteQueue("accounts").join();
     }
 
     @Test
@@ -795,13 +762,11 @@ class WebUiTest {
         button(page, "Search").click();
         assertThat(page.locator("summary .line")).hasText("<order id='A-17'/>");
         assertThat(page.locator(".scan")).containsText("Complete: all 61 read.");
-        NODES.get(0).deleteQueue("long").join();
     }
 
     @Test
     void aScanRetriesReadsButNotChanges() {
-        queue("flaky").send("a");
-        deadLetter(queue("flaky"), "it failed");
+        deadLetter(queue("flaky"), "a", "it failed");
         Page page = open("#/queues/flaky");
         var reads = new AtomicInteger();
         page.route(request -> request.contains("/errors?"), route -> {
@@ -825,7 +790,6 @@ class WebUiTest {
         button(page, "Delete 1 dead letter").click();
         assertThat(page.locator("dialog .scan")).containsText("HTTP status 502");
         assertThat(deletions).hasValue(1);
-        NODES.get(0).deleteQueue("flaky").join();
     }
 
     @ParameterizedTest
@@ -846,12 +810,11 @@ class WebUiTest {
         page.unrouteAll();
         button(page, "Continue").click();
         assertThat(page.locator("summary .line")).hasText("needle");
-        NODES.get(0).deleteQueue("failing").join();
     }
 
     @Test
     void aFollowerShowsItsOwnLag() {
-        int follower = NODES.get(0).status().role() == Role.LEADER ? 1 : 0;
+        int follower = cluster.node(1).status().role() == Role.LEADER ? 1 : 0;
         Page page = chromium.open("http://" + HTTPS.get(follower).address() + "/", 1280, ColorScheme.LIGHT);
         assertThat(page.locator(".members tr:has(.tag.wide) td.number").first()).hasText("0");
     }
@@ -867,7 +830,7 @@ class WebUiTest {
         button(page, "Save").click();
         assertThat(page.locator("#toast")).hasText("Changed maxMessages.");
         assertThat(page.locator(".issues")).containsText("mails is full: sends are rejected");
-        assertThat(NODES.get(0).queueStats("mails").settings().maxMessages()).isEqualTo(1);
+        assertThat(cluster.node(1).queueStats("mails").settings().maxMessages()).isEqualTo(1);
     }
 
     @Test
@@ -1019,8 +982,7 @@ class WebUiTest {
 
     @Test
     void hasNoSeriousAccessibilityViolations() {
-        queue("seen").send("a");
-        deadLetter(queue("seen"), "it failed");
+        deadLetter(queue("seen"), "a", "it failed");
         queue("seen").send("{}");
         for (ColorScheme colors : List.of(ColorScheme.LIGHT, ColorScheme.DARK)) {
             for (String path : List.of(
@@ -1052,8 +1014,7 @@ class WebUiTest {
                         .directory(directory.resolve("small"))
                         .maxHeapBytes(16 << 20)
                         .start();
-                HttpAdapter http =
-                        HttpAdapter.builder(node).address("localhost:0").start()) {
+                HttpAdapter http = Loopback.serve(node)) {
             node.queue("healthy", PayloadCodec.string()).send("a");
             RaftQueue<String> reminders = node.queue("reminders", PayloadCodec.string());
             Page page = chromium.open("http://" + http.address() + "/", 1280, ColorScheme.LIGHT);
@@ -1105,10 +1066,7 @@ class WebUiTest {
         queue("guarded").send("a");
         Path file = Files.createFile(directory.resolve("access.txt"));
         String token = AccessFile.addToken(file, "support", List.of("browse", "guarded"));
-        try (HttpAdapter guarded = HttpAdapter.builder(NODES.get(0))
-                .address("localhost:0")
-                .access(file)
-                .start()) {
+        try (HttpAdapter guarded = Loopback.serve(cluster.node(1), file)) {
             Page page = chromium.open("http://" + guarded.address() + "/", 1280, ColorScheme.LIGHT);
             page.getByLabel("Token").fill("rq_wrong");
             button(page, "Sign in").click();
@@ -1143,7 +1101,7 @@ class WebUiTest {
         Page page = open("");
         assertThat(page.locator(".members")).containsText("node03");
         HTTPS.get(2).close();
-        NODES.get(2).close();
+        cluster.stop(3);
         poll(page);
         assertThat(page.locator(".issues")).containsText("node03 is unreachable: one more failure stops the queue");
         assertThat(page.locator(".members .role").last()).hasText("Unreachable");

@@ -118,8 +118,7 @@ class WrappedNodeTest extends ServedNodeFixture {
                     if (kind == Wrapper.FORWARDS_ALL) {
                         assertThat(response.status()).as(response.text()).isLessThan(300);
                     } else {
-                        assertStatus(400, response);
-                        assertThat(response.text()).contains("wrapper");
+                        assertStatus(400, response, "wrapper");
                     }
                 });
     }

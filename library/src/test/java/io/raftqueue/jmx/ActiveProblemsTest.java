@@ -11,17 +11,14 @@ import io.raftqueue.internal.base.time.SkippingClock;
 import io.raftqueue.internal.member.MemberNode;
 import io.raftqueue.internal.model.spi.RepairFigures;
 import io.raftqueue.internal.node.ClusterFixture;
-import java.io.File;
+import io.raftqueue.simulation.ClassPaths;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.lang.management.ManagementFactory;
-import java.net.URL;
-import java.net.URLClassLoader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -232,14 +229,8 @@ class ActiveProblemsTest {
     @Test
     @Tag("gate")
     void aBacklogAndAHangingHandlerWithoutUndertow() throws Exception {
-        List<URL> path = new ArrayList<>();
-        for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
-            if (!entry.contains("undertow") && !entry.contains("xnio")) {
-                path.add(Path.of(entry).toUri().toURL());
-            }
-        }
         ClassLoader original = Thread.currentThread().getContextClassLoader();
-        try (var loader = new URLClassLoader(path.toArray(URL[]::new), ClassLoader.getPlatformClassLoader())) {
+        try (var loader = ClassPaths.without(".*(undertow|xnio).*")) {
             assertThatThrownBy(() -> loader.loadClass("io.undertow.Undertow"))
                     .isInstanceOf(ClassNotFoundException.class);
             Thread.currentThread().setContextClassLoader(loader);

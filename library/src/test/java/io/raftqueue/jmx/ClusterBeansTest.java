@@ -5,11 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.internal.node.ClusterFixture;
+import io.raftqueue.simulation.TestFiles;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -17,7 +16,6 @@ import java.util.Map;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import javax.management.MBeanServer;
 import javax.management.Notification;
 import javax.management.ObjectName;
@@ -29,8 +27,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** The beans that real nodes register automatically. */
 @Timeout(180)
 class ClusterBeansTest {
-    private static final Duration TIMEOUT = Duration.ofSeconds(60);
-
     private final MBeanServer server = ManagementFactory.getPlatformMBeanServer();
 
     @TempDir
@@ -81,11 +77,9 @@ class ClusterBeansTest {
 
     /** Returns the total size of the log segments in the directory. */
     private static long logFiles(Path directory) throws IOException {
-        try (Stream<Path> files = Files.list(directory)) {
-            return files.filter(file -> file.toString().endsWith(".seg"))
-                    .mapToLong(file -> file.toFile().length())
-                    .sum();
-        }
+        return TestFiles.list(directory, ".seg").stream()
+                .mapToLong(file -> file.toFile().length())
+                .sum();
     }
 
     private void assertEveryAttributeIsReadWithin50MillisecondsWithoutAMajority(ClusterFixture cluster, int leader)
@@ -114,8 +108,7 @@ class ClusterBeansTest {
     @Test
     void membershipOperationsWorkAndExplainErrors() throws Exception {
         try (var cluster = new ClusterFixture(directory, 2)) {
-            cluster.startAt(1, builder -> builder.bootstrap());
-            cluster.node(1).awaitReady(TIMEOUT);
+            cluster.bootstrap();
             cluster.startAt(2, builder -> builder.awaitJoin());
             var types = Collections.synchronizedList(new ArrayList<String>());
             var events = new LinkedBlockingQueue<Notification>();

@@ -6,12 +6,11 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.Message;
-import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RedriveOptions;
 import io.raftqueue.SendOptions;
-import io.raftqueue.TestNodes;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.http.ServedNodeFixture;
 import io.raftqueue.internal.engine.replica.LoggedLines;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
@@ -19,7 +18,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import javax.management.JMException;
@@ -29,40 +27,25 @@ import javax.management.MBeanServer;
 import javax.management.ObjectName;
 import javax.management.openmbean.CompositeData;
 import org.assertj.core.api.SoftAssertions;
-import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** An operator's daily work in JConsole, on a real node. */
-class ConsoleTest {
+class ConsoleTest extends ServedNodeFixture {
     private static final Duration WAIT = Duration.ofSeconds(30);
-    private static final ConditionFactory SOON =
-            await().atMost(WAIT).pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(5));
     private static final MBeanServer SERVER = ManagementFactory.getPlatformMBeanServer();
 
     /** What JConsole puts into the field of a parameter, by its type. */
     private static final Map<String, Object> PREFILLED =
             Map.of("int", 0, "long", 0L, "boolean", true, "java.lang.String", "String");
 
-    @AutoClose
-    private static RaftNode node;
-
-    private final String name = "q" + UUID.randomUUID();
     private final RaftQueue<String> orders = node.queue(name, PayloadCodec.string());
     private final RaftQueue<String> parked = node.queue(name + "-dead", PayloadCodec.string());
 
-    @BeforeAll
-    static void start() throws InterruptedException {
-        node = TestNodes.temporary();
-        node.awaitReady(WAIT);
-    }
-
     @AfterEach
-    void deleteQueues() {
-        node.queues().forEach(queue -> node.deleteQueue(queue.name()).join());
+    void cleanUp() {
+        deleteQueues();
     }
 
     private static ObjectName nodeBean() throws JMException {
@@ -71,7 +54,7 @@ class ConsoleTest {
 
     private ObjectName queueBean() throws JMException {
         var bean = new ObjectName("io.raftqueue:type=Queue,node=" + node.id() + ",name=" + name);
-        SOON.until(() -> SERVER.isRegistered(bean));
+        await().until(() -> SERVER.isRegistered(bean));
         return bean;
     }
 
@@ -85,6 +68,12 @@ class ConsoleTest {
         return SERVER.invoke(bean, operation, arguments, types);
     }
 
+    private static Object[] prefilled(MBeanOperationInfo operation) {
+        return Stream.of(operation.getSignature())
+                .map(parameter -> PREFILLED.get(parameter.getType()))
+                .toArray();
+    }
+
     private void fail(String payload, String error) {
         orders.send(payload);
         orders.leaseAsync(WAIT).join().reject(error);
@@ -93,7 +82,7 @@ class ConsoleTest {
     private void moveDeadLetters(int count) {
         parked.configure(settings -> settings.maxMessages(count));
         orders.configure(settings -> settings.deadLetterQueue(parked.name()));
-        SOON.until(() -> parked.size() == count);
+        await().until(() -> parked.size() == count);
     }
 
     private static List<String> cells(Object table) {
@@ -115,9 +104,7 @@ class ConsoleTest {
             for (var operation : leftOver
                     ? new MBeanOperationInfo[0]
                     : SERVER.getMBeanInfo(bean).getOperations()) {
-                Object[] values = Stream.of(operation.getSignature())
-                        .map(parameter -> PREFILLED.get(parameter.getType()))
-                        .toArray();
+                Object[] values = prefilled(operation);
                 Throwable refusal = catchThrowable(() -> invoke(bean, operation.getName(), values));
                 if (refusal == null) {
                     worked.add(operation.getName());
@@ -285,7 +272,7 @@ class ConsoleTest {
         orders.configure(settings -> settings.maxMessages(9));
         invoke(queueBean(), "redriveByError", billing, 0);
 
-        SOON.until(() -> orders.deadLetters().redrives().get(0).hasEnded());
+        await().until(() -> orders.deadLetters().redrives().get(0).hasEnded());
         assertThat(orders.browse(9)).map(Message::payload).containsExactly("b");
     }
 
@@ -327,9 +314,7 @@ class ConsoleTest {
         orders.send("a");
         for (ObjectName bean : List.of(nodeBean(), queueBean())) {
             for (MBeanOperationInfo operation : SERVER.getMBeanInfo(bean).getOperations()) {
-                Object[] values = Stream.of(operation.getSignature())
-                        .map(parameter -> PREFILLED.get(parameter.getType()))
-                        .toArray();
+                Object[] values = prefilled(operation);
                 try (var audit = new LoggedLines("io.raftqueue.audit")) {
                     Throwable refusal = catchThrowable(() -> invoke(bean, operation.getName(), values));
 
@@ -358,5 +343,30 @@ class ConsoleTest {
                     .filteredOn(line -> line.contains("JMX send"))
                     .hasSize(2);
         }
+    }
+
+    @Test
+    void movedDeadLettersAreCountedListedAndRedriven() {
+        parked.send("foreign");
+        orders.configure(settings -> settings.deadLetterQueue(parked.name()).maxMessages(1));
+        fail("a", "no customer");
+        fail("b", "no customer");
+        var bean = QueueBeans.of(node, name);
+        await().until(() -> bean.getDeadMoved() == 2);
+        assertThat(bean.browseDeadMoved(1))
+                .map(row -> row.payload() + ": " + row.error())
+                .containsExactly("a: no customer");
+
+        assertThat(bean.redrive(0)).startsWith("redrive 1");
+
+        await().until(() -> bean.redrives().get(0).contains("the target queue is full"));
+        assertThat(bean.cancelRedrive(1)).contains("CANCELLED, 1 redriven");
+        assertThatThrownBy(() -> bean.cancelRedrive(2)).hasMessageContaining("no running or recent redrive 2");
+        assertThat(orders.poll()).isEqualTo("a");
+
+        // A console cannot deserialize an exception of this library.
+        assertThatThrownBy(() -> QueueBeans.of(node, "deleted").redrive(0))
+                .isExactlyInstanceOf(IllegalArgumentException.class)
+                .hasNoCause();
     }
 }

@@ -9,8 +9,8 @@ import io.raftqueue.QueueSettings;
 import io.raftqueue.SendOptions;
 import io.raftqueue.internal.node.SingleNodeFixture;
 import io.raftqueue.simulation.ChildJvm;
+import io.raftqueue.simulation.SystemCommand;
 import java.lang.management.ManagementFactory;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -22,6 +22,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import javax.management.JMException;
 import javax.management.MBeanAttributeInfo;
 import javax.management.MBeanFeatureInfo;
 import javax.management.MBeanInfo;
@@ -50,7 +51,7 @@ class NodeBeansTest {
     private final NodeBeans beans = NodeBeans.register(lone.node);
 
     @AfterEach
-    void close() {
+    void close() throws JMException {
         beans.close();
         lone.close();
         assertThat(names()).isEmpty();
@@ -81,14 +82,10 @@ class NodeBeansTest {
         assertThat(attribute(ORDERS, "MaxMessageBytes")).isEqualTo(2_048L);
     }
 
-    private Set<String> names() {
-        try {
-            return server.queryNames(new ObjectName("io.raftqueue:*"), null).stream()
-                    .map(ObjectName::toString)
-                    .collect(Collectors.toSet());
-        } catch (javax.management.MalformedObjectNameException e) {
-            throw new AssertionError(e);
-        }
+    private Set<String> names() throws JMException {
+        return server.queryNames(new ObjectName("io.raftqueue:*"), null).stream()
+                .map(ObjectName::toString)
+                .collect(Collectors.toSet());
     }
 
     private void sendAndAwaitBean(String... payloads) {
@@ -123,7 +120,7 @@ class NodeBeansTest {
     }
 
     @Test
-    void queueBeansFollowQueueLifecycle() {
+    void queueBeansFollowQueueLifecycle() throws JMException {
         assertThat(names()).containsExactly(NODE);
         lone.queue().send("a");
         await().until(() -> names().equals(Set.of(NODE, ORDERS)));
@@ -386,7 +383,7 @@ class NodeBeansTest {
     }
 
     @Test
-    void duplicateNodeNameGetsInstanceKey() {
+    void duplicateNodeNameGetsInstanceKey() throws JMException {
         try (var twin = new SingleNodeFixture();
                 var twinBeans = NodeBeans.register(twin.node)) {
             lone.queue().send("a");
@@ -414,13 +411,8 @@ class NodeBeansTest {
         connector.start();
         try {
             Path probe = Path.of(NodeBeansTest.class.getResource("Probe.java").toURI());
-            Process console = new ProcessBuilder(
-                            ChildJvm.JAVA,
-                            probe.toString(),
-                            connector.getAddress().toString())
-                    .redirectErrorStream(true)
-                    .start();
-            String seen = new String(console.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+            String seen = SystemCommand.run(
+                    ChildJvm.JAVA, probe.toString(), connector.getAddress().toString());
             assertThat(seen.lines())
                     .containsExactly(
                             "name " + NODE,
@@ -433,7 +425,6 @@ class NodeBeansTest {
                             "error java.lang.IllegalStateException MembershipException: "
                                     + "nothing answers at localhost:2; nothing changed",
                             "purge 2");
-            assertThat(console.waitFor()).isZero();
         } finally {
             connector.stop();
         }
@@ -459,9 +450,9 @@ class NodeBeansTest {
         lone.node.configureQueue("failed", QueueSettings.DEFAULTS).join();
         await().until(() -> names().contains(ORDERS));
 
-        for (var setting : Map.of(
-                        "rateLimit", "10/s", "maxLeased", "3", "deadLetterQueue", "failed", "maxMessageBytes", "99")
-                .entrySet()) {
+        var optional =
+                Map.of("rateLimit", "10/s", "maxLeased", "3", "deadLetterQueue", "failed", "maxMessageBytes", "99");
+        for (var setting : optional.entrySet()) {
             Object[] key = {setting.getKey()};
             invoke(ORDERS, "changeSetting", setting.getKey(), setting.getValue());
             assertThat(((TabularData) attribute(ORDERS, "Settings")).get(key).get("value"))

@@ -45,14 +45,10 @@ public final class FaultProxy implements AutoCloseable {
         LOSE_RESPONSE,
         /** Forwards the beginning of the response, and closes the connection. */
         CUT_RESPONSE,
-        /** Forwards the request, discards the response, and keeps the connection open. */
-        WITHHOLD_RESPONSE,
         /** Forwards the request, discards the response, and forwards the request again, like a retrying proxy. */
         REPEAT,
         /** Forwards the request, and a copy 100 ms after its response, when later requests may have overtaken it. */
-        REPLAY,
-        /** Responds with 413 without forwarding the request. */
-        TOO_LARGE
+        REPLAY
     }
 
     /**
@@ -314,11 +310,6 @@ public final class FaultProxy implements AutoCloseable {
                         copy(request, in, server.getOutputStream(), length / 2);
                         return;
                     }
-                    case TOO_LARGE -> {
-                        copy(request, in, OutputStream.nullOutputStream(), length);
-                        client.getOutputStream()
-                                .write("HTTP/1.1 413 Too Large\r\nContent-Length: 0\r\n\r\n".getBytes(ISO_8859_1));
-                    }
                     case REPEAT, REPLAY -> {
                         copy(request, in, copy, length);
                         if (fault == Fault.REPEAT) {
@@ -371,7 +362,6 @@ public final class FaultProxy implements AutoCloseable {
                             download.write(out, buffer, read - 1);
                             return;
                         }
-                        case WITHHOLD_RESPONSE -> out = OutputStream.nullOutputStream();
                         case REPLAY ->
                             startDaemon(() -> {
                                 Thread.sleep(100);

@@ -1,6 +1,5 @@
 package io.raftqueue.simulation;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Set;
@@ -16,10 +15,7 @@ class FreePortsTest {
     void concurrentJvmsNeverGetTheSamePort() throws Exception {
         Set<Integer> ours = Set.copyOf(FreePorts.of(PORTS));
 
-        Process other = ChildJvm.of(OtherJvm.class).redirectErrorStream(true).start();
-        String printed = new String(other.getInputStream().readAllBytes(), UTF_8);
-
-        assertThat(other.waitFor()).as(printed).isZero();
+        String printed = SystemCommand.run(ChildJvm.of(OtherJvm.class).command());
         Set<Integer> theirs = printed.lines()
                 .filter(line -> line.matches("\\d+"))
                 .map(Integer::valueOf)

@@ -50,25 +50,23 @@ public final class StubServer implements AutoCloseable {
     }
 
     public static StubServer withRule(Rule first) {
-        var stub = new StubServer();
-        stub.rule = first;
-        stub.server.start((number, client) -> {
-            var in = new BufferedInputStream(client.getInputStream());
-            while (true) {
-                byte[] request = read(in);
-                client.getOutputStream().write(stub.rule.respond(number, request));
-            }
-        });
-        return stub;
+        return start(first, true);
     }
 
     /** Closes each connection after the rule's first response, which may therefore be incomplete or empty. */
     public static StubServer closingAfter(Rule first) {
+        return start(first, false);
+    }
+
+    private static StubServer start(Rule first, boolean keepsAlive) {
         var stub = new StubServer();
         stub.rule = first;
         stub.server.start((number, client) -> {
-            byte[] request = read(new BufferedInputStream(client.getInputStream()));
-            client.getOutputStream().write(stub.rule.respond(number, request));
+            var in = new BufferedInputStream(client.getInputStream());
+            do {
+                byte[] request = read(in);
+                client.getOutputStream().write(stub.rule.respond(number, request));
+            } while (keepsAlive);
         });
         return stub;
     }

@@ -52,15 +52,19 @@ public final class TestAuthority {
     }
 
     public TestAuthority(String name) {
-        this.name = name;
-        Instant now = Instant.now();
-        certificate = sign(name, pair, now.minus(Duration.ofDays(1)), now.plus(Duration.ofDays(3650)), true);
+        this(name, null);
     }
 
     private TestAuthority(String name, TestAuthority parent) {
         this.name = name;
         Instant now = Instant.now();
-        certificate = parent.sign(name, pair, now.minus(Duration.ofDays(1)), now.plus(Duration.ofDays(3650)), true);
+        certificate = (parent == null ? this : parent)
+                .sign(name, pair, now.minus(Duration.ofDays(1)), now.plus(Duration.ofDays(3650)), true);
+    }
+
+    /** Writes the authority's own certificate, for clients to trust, and returns the file. */
+    public Path writeCertificate(Path file) {
+        return write(file, pem(certificate));
     }
 
     /** Creates an intermediate CA signed by this one. */

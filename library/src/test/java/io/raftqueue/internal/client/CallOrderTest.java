@@ -5,10 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftqueue.internal.base.lifecycle.Supervisor;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.DeliveryCommand;
-import io.raftqueue.internal.model.command.MessageBody;
 import io.raftqueue.internal.model.command.SendingCommand;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -114,7 +112,7 @@ class CallOrderTest extends LaneFixture {
     @Test
     void ackWithSendsFollowsTheSendsToItsTargets() {
         assignAlone(send("target", LARGE));
-        var send = new SendingCommand.TargetedSend("target", new MessageBody(new byte[1], "", Map.of(), 0, null));
+        var send = new SendingCommand.TargetedSend("target", BODY);
 
         assertThat(assignAlone(call(new SendingCommand.AckAndSend("q", 1, DELIVERY.get(0), List.of(send)), 0)))
                 .isEqualTo(1);

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.client;
 
+import static io.raftqueue.internal.client.LaneFixture.SEND;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -12,7 +13,6 @@ import io.raftqueue.internal.client.http.Standby;
 import io.raftqueue.internal.model.backend.CallbackCarrier;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.DeliveryCommand;
-import io.raftqueue.internal.model.command.MessageBody;
 import io.raftqueue.internal.model.command.Result;
 import io.raftqueue.internal.model.protocol.ClientRequest.Apply;
 import io.raftqueue.internal.model.protocol.ClientRequest.Fence;
@@ -34,7 +34,6 @@ import org.junit.jupiter.api.Timeout;
 /** Which requests their caller writes, so that they wake no thread and need no check of an idle connection. */
 @Timeout(60)
 class CallerWritesTest {
-    private static final Command SEND = new Command.Send("q", new MessageBody(new byte[1], "", Map.of(), 0, null));
     private static final Command ACK = new DeliveryCommand.Ack("q", 1, LaneFixture.DELIVERY);
     private static final Command LEASE = new DeliveryCommand.Lease("q", 1, 0, 0, 7);
     private static final Result DONE = new Result.Done();

@@ -6,13 +6,11 @@ import io.raftqueue.internal.client.http.ConnectionPool.Failures;
 import io.raftqueue.internal.model.command.AckWithResults;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.DeliveryCommand;
-import io.raftqueue.internal.model.command.MessageBody;
 import io.raftqueue.internal.model.command.Result;
 import io.raftqueue.internal.model.command.SendingCommand;
 import io.raftqueue.internal.model.command.StoreProgress;
 import java.net.InetSocketAddress;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
@@ -101,7 +99,7 @@ class ClusterBindingTest {
 
     private static List<Command> settlements(long uid) {
         var deliveries = List.of(new DeliveryCommand.Delivery(5, 6));
-        var body = new MessageBody(new byte[1], "", Map.of(), 0, null);
+        var body = LaneFixture.BODY;
         var ack = new DeliveryCommand.Ack("q", uid, deliveries);
         return List.of(
                 ack,

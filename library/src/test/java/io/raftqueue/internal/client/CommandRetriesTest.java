@@ -1,5 +1,6 @@
 package io.raftqueue.internal.client;
 
+import static io.raftqueue.internal.client.LaneFixture.SEND;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -14,7 +15,6 @@ import io.raftqueue.StorageFullException;
 import io.raftqueue.internal.base.access.ClientRole;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.DeliveryCommand;
-import io.raftqueue.internal.model.command.MessageBody;
 import io.raftqueue.internal.model.command.PurgeTenant;
 import io.raftqueue.internal.model.command.Result;
 import io.raftqueue.internal.model.command.Selection;
@@ -27,7 +27,6 @@ import io.raftqueue.internal.model.protocol.ClientRequest.GetStats;
 import io.raftqueue.internal.model.protocol.ClientRequest.Resolve;
 import io.raftqueue.internal.model.protocol.ServerInfo;
 import java.time.Duration;
-import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
@@ -38,8 +37,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** What a client retries, under which numbers, and when it may say that a command was not applied. */
 class CommandRetriesTest extends ScriptedClientFixture {
-    private static final MessageBody BODY = new MessageBody(new byte[1], "", Map.of(), 0, null);
-    private static final Command SEND = new Command.Send("q", BODY);
     private static final Result SENT = new Result.Sent(7, 1);
 
     private CompletableFuture<Result> submit(Command command) {

@@ -5,10 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.raftqueue.RaftNode;
 import io.raftqueue.Tls;
-import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.http.ServedNodeFixture;
 import io.raftqueue.internal.base.time.Clock;
 import io.raftqueue.internal.base.time.ForwardingClock;
 import io.raftqueue.internal.base.time.ManualClock;
@@ -27,14 +26,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
@@ -45,13 +42,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** An interrupt that reaches a caller while it writes its own request closes the connection to a healthy server. */
 @Tag("slow")
 @Timeout(60)
-class InterruptedWriteTest {
-    private static RaftNode node;
-    private static HttpAdapter http;
+class InterruptedWriteTest extends ServedNodeFixture {
+    @AutoClose
     private static HttpAdapter https;
-    private static Supplier<SSLContext> trust;
 
-    private final String name = UUID.randomUUID().toString();
+    private static Supplier<SSLContext> trust;
 
     private final ManualClock time = new ManualClock();
 
@@ -67,24 +62,13 @@ class InterruptedWriteTest {
     };
 
     @BeforeAll
-    static void serve(@TempDir Path directory) throws InterruptedException {
+    static void serve(@TempDir Path directory) {
         var authority = new TestAuthority("shop");
-        trust = ClientTrust.of(
-                Tls.trust(TestAuthority.write(directory.resolve("ca.pem"), TestAuthority.pem(authority.certificate))));
-        node = RaftNode.temporary();
-        http = HttpAdapter.builder(node).address("localhost:0").start();
+        trust = ClientTrust.of(Tls.trust(authority.writeCertificate(directory.resolve("ca.pem"))));
         https = HttpAdapter.builder(node)
                 .address("localhost:0")
                 .tls(Tls.pem(authority.issue("localhost").writeTo(directory.resolve("server.pem"))))
                 .start();
-        node.awaitReady(Duration.ofSeconds(30));
-    }
-
-    @AfterAll
-    static void stop() {
-        https.close();
-        http.close();
-        node.close();
     }
 
     private static boolean isInStandby(Thread thread, String method) {
@@ -132,8 +116,7 @@ class InterruptedWriteTest {
             time.advance(Duration.ofSeconds(10)); // or closing would wait forever for a send that is stuck
             client.close();
         }
-        var queue = node.queue(name, PayloadCodec.string());
-        assertThat(Stream.generate(queue::poll).takeWhile(Objects::nonNull)).containsExactly("first", "second");
+        assertThat(stored(name)).containsExactly("first", "second");
     }
 
     /** A thread that begins to read only after the write has failed gets another exception than a blocked one. */

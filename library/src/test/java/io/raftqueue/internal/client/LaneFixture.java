@@ -13,6 +13,8 @@ import java.util.stream.Stream;
 
 /** The lanes of a client without threads or connections. The test takes the steps of {@link RequestSender}. */
 abstract class LaneFixture {
+    static final MessageBody BODY = new MessageBody(new byte[1], "", Map.of(), 0, null);
+    static final Command SEND = new Command.Send("q", BODY);
     static final long MILLISECOND = 1_000_000;
     static final List<DeliveryCommand.Delivery> DELIVERY = List.of(new DeliveryCommand.Delivery(1, 1));
 

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.CommandCodec;
-import io.raftqueue.internal.model.command.MessageBody;
 import io.raftqueue.internal.model.command.ReplicatedQueueStats;
 import io.raftqueue.internal.model.protocol.ProtocolResponse;
 import io.raftqueue.internal.model.protocol.ServerInfo;
@@ -29,8 +28,7 @@ class QueueStatsCacheTest {
     private final QueueStatsCache cache = new QueueStatsCache();
 
     private ReplicatedQueueStats afterASend() {
-        replica.submit(new Command.Send("q", new MessageBody(new byte[1], "", Map.of(), 0, null)), 0)
-                .join();
+        replica.submit(new Command.Send("q", LaneFixture.BODY), 0).join();
         return replica.queueStats("q");
     }
 

@@ -218,11 +218,7 @@ class ReadsAndWaitsTest extends ScriptedClientFixture {
 
     @Test
     void pollsForOutcomesShortenUntilThoseThatEndTogetherHaveMerged() throws Exception {
-        List<ScriptedServer.Received<GetOutcomes>> polls = new ArrayList<>();
-        for (int id = 1; id <= 4; id++) {
-            client.awaitOutcome(new OutcomeLookup("q", id), 1);
-            polls.add(first.next(GetOutcomes.class));
-        }
+        var polls = occupyOutcomePolls();
         assertThat(polls).map(poll -> poll.request.waitMillis()).containsExactly(1_472L, 368L, 92L, 23L);
 
         clock.advance(ofMillis(69));
@@ -240,11 +236,7 @@ class ReadsAndWaitsTest extends ScriptedClientFixture {
     /** Each response takes longer than the shortest poll lasts, so two such polls would never end at the same time. */
     @Test
     void pollsForOutcomesMergeOverASlowLink() throws Exception {
-        List<ScriptedServer.Received<GetOutcomes>> polls = new ArrayList<>();
-        for (int id = 1; id <= 4; id++) {
-            client.awaitOutcome(new OutcomeLookup("q", id), 1);
-            polls.add(first.next(GetOutcomes.class));
-        }
+        var polls = occupyOutcomePolls();
 
         await().until(() -> requestsInProgress() == 4);
         clock.advance(ofMillis(300));
@@ -265,20 +257,20 @@ class ReadsAndWaitsTest extends ScriptedClientFixture {
                 .count();
     }
 
-    /** Starts as many waits as get a poll of their own, and returns the last poll. */
-    private ScriptedServer.Received<GetOutcomes> occupyOutcomePolls() throws InterruptedException {
-        ScriptedServer.Received<GetOutcomes> last = null;
+    /** Starts as many waits as get a poll of their own, and returns those polls. */
+    private List<ScriptedServer.Received<GetOutcomes>> occupyOutcomePolls() throws InterruptedException {
+        List<ScriptedServer.Received<GetOutcomes>> polls = new ArrayList<>();
         for (int id = 1; id <= 4; id++) {
             client.awaitOutcome(new OutcomeLookup("q", id), 1);
-            last = first.next(GetOutcomes.class);
+            polls.add(first.next(GetOutcomes.class));
         }
-        return last;
+        return polls;
     }
 
     /** Clusters reuse ids, so the wait would get the result of another job. */
     @Test
     void waitsForDifferentClustersShareNoPoll() throws Exception {
-        var poll = occupyOutcomePolls();
+        var poll = occupyOutcomePolls().get(3);
         client.awaitOutcome(new OutcomeLookup("q", 5), 1);
         var foreign = client.awaitOutcome(new OutcomeLookup("q", 6), 2);
         poll.respond(outcomes(new StoredOutcome(4, OutcomeKind.DONE)));
@@ -347,8 +339,7 @@ class ReadsAndWaitsTest extends ScriptedClientFixture {
 
     @Test
     void sourcesAreRequestedOnlyFromAClusterThatListsThem() throws Exception {
-        first.level = 9;
-        contact();
+        contactReleasedCluster();
         assertThat(client.sources("q", deadline)).isCompletedWithValue(List.of());
 
         first.level = 10;

@@ -50,14 +50,22 @@ final class ScriptedServer implements AutoCloseable {
         }
 
         void respond(Map<Integer, ClientFailure> failures, List<ProtocolResponse.Body> bodies, Result... results) {
-            var built = new ProtocolResponse(
-                    level, 0, info, waitedMillis, "", Map.of(), Arrays.asList(results), failures, bodies, listing);
-            status(200, new String(built.encode(envelope.version()), ISO_8859_1));
+            send(failures, bodies, listing, null, results);
         }
 
         void report(DemandReport report, List<ProtocolResponse.Body> bodies, Result... results) {
+            send(Map.of(), bodies, null, report, results);
+        }
+
+        private void send(
+                Map<Integer, ClientFailure> failures,
+                List<ProtocolResponse.Body> bodies,
+                QueueBackend.Messages messages,
+                DemandReport report,
+                Result[] results) {
+            List<Result> all = Arrays.asList(results);
             var built = new ProtocolResponse(
-                    level, 0, info, waitedMillis, "", Map.of(), Arrays.asList(results), Map.of(), bodies, null, report);
+                    level, 0, info, waitedMillis, "", Map.of(), all, failures, bodies, messages, report);
             status(200, new String(built.encode(envelope.version()), ISO_8859_1));
         }
 

@@ -11,7 +11,6 @@ import io.raftqueue.internal.model.command.MessageBody;
 import io.raftqueue.internal.model.protocol.ClientFailure;
 import io.raftqueue.internal.model.protocol.ClientFailure.Kind;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -19,15 +18,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What a caller is told when the cluster does not confirm what became of its call. */
+/** What a caller is told when the cluster does not confirm what became of its call, and which calls are still retried. */
 @Tag("deterministic")
-class UnconfirmedCallsTest {
-    private static final MessageBody BODY = new MessageBody(new byte[1], "", Map.of(), 0, null);
-    private static final Command SEND = new Command.Send("q", BODY);
+class UnconfirmedCallsTest extends LaneFixture {
     private static final Command PUT_BACK = new Command.PutBack("q", 1, List.of(new Command.Returned(1, BODY)));
 
     private static Command nack(DeliveryCommand.NackType type, MessageBody error) {
-        return new DeliveryCommand.Nack("q", 1, List.of(new DeliveryCommand.Delivery(1, 1)), type, -1, error);
+        return new DeliveryCommand.Nack("q", 1, DELIVERY, type, -1, error);
     }
 
     private static LaneRequest request(Command command) {
@@ -81,5 +78,27 @@ class UnconfirmedCallsTest {
     @Test
     void abandonedRequestThatReachedNoServerIsSafeToRetry() {
         assertThat(request(SEND).abandoned("closed")).isInstanceOf(NoLeaderException.class);
+    }
+
+    static Stream<Arguments> commands() {
+        return Stream.of(
+                Arguments.of(SEND, true),
+                Arguments.of(new DeliveryCommand.Ack("q", 1, DELIVERY), true),
+                Arguments.of(new Command.Take("q", 1), false),
+                Arguments.of(new DeliveryCommand.Lease("q", 1, 0, 0, 7), false),
+                Arguments.of(PUT_BACK, false));
+    }
+
+    @ParameterizedTest
+    @MethodSource("commands")
+    void requestIsGivenUpOnlyIfItHoldsNoMessages(Command command, boolean givenUp) {
+        openSession(lane);
+        CommandCall call = call(command, 0);
+        LaneRequest request = start(call);
+        assertThat(request.shouldGiveUp()).isFalse();
+
+        call.caller.completeExceptionally(new IllegalStateException("the caller has gone"));
+
+        assertThat(request.shouldGiveUp()).isEqualTo(givenUp);
     }
 }

@@ -13,7 +13,6 @@ import io.raftqueue.internal.base.tls.NodeTls;
 import io.raftqueue.simulation.FaultProxy;
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.TestAuthority;
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -21,7 +20,6 @@ import java.net.ProxySelector;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -43,6 +41,10 @@ class ConnectionPoolTest {
     private static final int LONG_TIMEOUT_MILLIS = 60_000;
     private static final String HELLO = "HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nhello";
     private static final HttpRequest GET = new HttpRequest("GET", "/", List.of(), new byte[0]);
+    private static final TestAuthority AUTHORITY = new TestAuthority("shop");
+
+    @TempDir
+    Path directory;
 
     private final ScheduledExecutorService threads = Executors.newScheduledThreadPool(2);
     private final ServerSocket server = new ServerSocket(0, 8, InetAddress.getLoopbackAddress());
@@ -66,6 +68,15 @@ class ConnectionPoolTest {
 
     private static ServerAddress address(String text) {
         return ServerAddresses.parse(List.of(text)).all().get(0);
+    }
+
+    private NodeTls serverTls(String host) {
+        return NodeTls.ofServer(Tls.pem(AUTHORITY.issue(host).writeTo(directory.resolve("server.pem"))));
+    }
+
+    private ConnectionPool securePool(ServerAddress address) {
+        Path ca = AUTHORITY.writeCertificate(directory.resolve("ca.pem"));
+        return new ConnectionPool(address, ClientTrust.of(Tls.trust(ca)), Clock.SYSTEM, threads);
     }
 
     private void respondWith(String bytes, boolean closes) {
@@ -101,9 +112,7 @@ class ConnectionPoolTest {
             Standby standby = pool.standBy();
             var body = threads.submit(() -> {
                 assertThat(standby.await()).isTrue();
-                try (ClientResponse response = standby.response()) {
-                    return new String(response.readAllBytes(), ISO_8859_1);
-                }
+                return read(standby.response());
             });
             assertThat(pool.standBy()).as("its connection is taken").isNull();
 
@@ -134,11 +143,7 @@ class ConnectionPoolTest {
     void connectionThatEndedWhileIdleGetsNoStandby() throws Exception {
         var clock = new ManualClock();
         try (var timed = new ConnectionPool(pool.server(), null, clock, clock.newSteppedScheduler())) {
-            var body = threads.submit(() -> {
-                try (ClientResponse response = timed.send(GET, LONG_TIMEOUT_MILLIS, 0)) {
-                    return response.readAllBytes();
-                }
-            });
+            var body = threads.submit(() -> read(timed.send(GET, LONG_TIMEOUT_MILLIS, 0)));
             try (Socket client = server.accept()) {
                 respond(client, HELLO);
                 body.get();
@@ -200,14 +205,18 @@ class ConnectionPoolTest {
         }
     }
 
-    private String get(ConnectionPool from, int progressTimeout, int serverWait) throws IOException {
-        try (ClientResponse response = from.send(GET, progressTimeout, serverWait)) {
+    private String get(ConnectionPool from) throws IOException {
+        return read(from.send(GET, LONG_TIMEOUT_MILLIS, LONG_TIMEOUT_MILLIS));
+    }
+
+    private static String read(ClientResponse response) throws IOException {
+        try (response) {
             return new String(response.readAllBytes(), ISO_8859_1);
         }
     }
 
     private String get() throws IOException {
-        return get(pool, LONG_TIMEOUT_MILLIS, LONG_TIMEOUT_MILLIS);
+        return get(pool);
     }
 
     @ParameterizedTest
@@ -254,12 +263,8 @@ class ConnectionPoolTest {
 
     @Test
     void eitherTimeoutEndsStalledResponse() throws Exception {
-        assertStalledResponseTimesOut(() -> get(pool, 100, LONG_TIMEOUT_MILLIS));
-        assertStalledResponseTimesOut(() -> {
-            try (ClientResponse response = pool.sendWithin(GET, 1_000)) {
-                response.readAllBytes();
-            }
-        });
+        assertStalledResponseTimesOut(() -> read(pool.send(GET, 100, LONG_TIMEOUT_MILLIS)));
+        assertStalledResponseTimesOut(() -> read(pool.sendWithin(GET, 1_000)));
     }
 
     @Test
@@ -277,8 +282,7 @@ class ConnectionPoolTest {
     void refusedConnectionIsNotSent() {
         try (var unreachable =
                 new ConnectionPool(address("127.0.0.1:" + FreePorts.one()), null, Clock.SYSTEM, threads)) {
-            assertThatThrownBy(() -> get(unreachable, LONG_TIMEOUT_MILLIS, LONG_TIMEOUT_MILLIS))
-                    .isInstanceOf(NotSentException.class);
+            assertThatThrownBy(() -> get(unreachable)).isInstanceOf(NotSentException.class);
         }
     }
 
@@ -287,12 +291,9 @@ class ConnectionPoolTest {
      * first read.
      */
     @Test
-    void lateHandshakeFailureIsNotSent(@TempDir Path directory) {
-        var authority = new TestAuthority("shop");
-        Path serverPem = authority.issue("127.0.0.1").writeTo(directory.resolve("server.pem"));
-        Path ca = TestAuthority.write(directory.resolve("ca.pem"), TestAuthority.pem(authority.certificate));
-        try (NodeTls tls = NodeTls.ofServer(Tls.pem(serverPem));
-                var secure = new ConnectionPool(pool.server(), ClientTrust.of(Tls.trust(ca)), Clock.SYSTEM, threads)) {
+    void lateHandshakeFailureIsNotSent() {
+        try (NodeTls tls = serverTls("127.0.0.1");
+                var secure = securePool(pool.server())) {
             var unused = threads.submit(() -> {
                 try (Socket client = server.accept()) {
                     var socket = (SSLSocket) tls.https().getSocketFactory().createSocket(client, null, false);
@@ -302,19 +303,15 @@ class ConnectionPoolTest {
                 }
             });
 
-            assertThatThrownBy(() -> get(secure, LONG_TIMEOUT_MILLIS, LONG_TIMEOUT_MILLIS))
-                    .isInstanceOf(NotSentException.class);
+            assertThatThrownBy(() -> get(secure)).isInstanceOf(NotSentException.class);
         }
     }
 
     /** The JDK reports any close as a failed handshake during a renegotiation, or after an unusable session ticket. */
     @Test
-    void failedRenegotiationLeavesOutcomeUnknown(@TempDir Path directory) {
-        var authority = new TestAuthority("shop");
-        Path serverPem = authority.issue("127.0.0.1").writeTo(directory.resolve("server.pem"));
-        Path ca = TestAuthority.write(directory.resolve("ca.pem"), TestAuthority.pem(authority.certificate));
-        try (NodeTls tls = NodeTls.ofServer(Tls.pem(serverPem));
-                var secure = new ConnectionPool(pool.server(), ClientTrust.of(Tls.trust(ca)), Clock.SYSTEM, threads)) {
+    void failedRenegotiationLeavesOutcomeUnknown() {
+        try (NodeTls tls = serverTls("127.0.0.1");
+                var secure = securePool(pool.server())) {
             var read = threads.submit(() -> {
                 try (Socket client = server.accept()) {
                     var socket = (SSLSocket) tls.https().getSocketFactory().createSocket(client, null, false);
@@ -327,8 +324,7 @@ class ConnectionPoolTest {
                 }
             });
 
-            assertThatThrownBy(() -> get(secure, LONG_TIMEOUT_MILLIS, LONG_TIMEOUT_MILLIS))
-                    .isNotInstanceOf(NotSentException.class);
+            assertThatThrownBy(() -> get(secure)).isNotInstanceOf(NotSentException.class);
             assertThat(read)
                     .succeedsWithin(Duration.ofMillis(LONG_TIMEOUT_MILLIS))
                     .isEqualTo((int) 'G');
@@ -339,7 +335,7 @@ class ConnectionPoolTest {
     void pathPrefixIsPrepended() throws IOException {
         respondWith(HELLO, true);
         try (var prefixed = new ConnectionPool(address(pool.server() + "/queue/"), null, Clock.SYSTEM, threads)) {
-            assertThat(get(prefixed, LONG_TIMEOUT_MILLIS, LONG_TIMEOUT_MILLIS)).isEqualTo("hello");
+            assertThat(get(prefixed)).isEqualTo("hello");
         }
         assertThat(requests).containsExactly("GET /queue/ HTTP/1.1");
         assertThat(hosts).containsExactly(pool.server().toString());
@@ -350,7 +346,7 @@ class ConnectionPoolTest {
         ProxySelector.setDefault(ProxySelector.of((InetSocketAddress) server.getLocalSocketAddress()));
         respondWith(HELLO, true);
         try (var proxied = new ConnectionPool(address("http://queue.invalid"), null, Clock.SYSTEM, threads)) {
-            assertThat(get(proxied, LONG_TIMEOUT_MILLIS, LONG_TIMEOUT_MILLIS)).isEqualTo("hello");
+            assertThat(get(proxied)).isEqualTo("hello");
         }
         assertThat(hosts).containsExactly("queue.invalid");
     }
@@ -370,8 +366,8 @@ class ConnectionPoolTest {
         var behind = address("queue_1.invalid:3000/queue");
         try (var plain = new ConnectionPool(behind, null, Clock.SYSTEM, threads);
                 var secure = new ConnectionPool(behind, ClientTrust.of(null), Clock.SYSTEM, threads)) {
-            assertThat(get(plain, LONG_TIMEOUT_MILLIS, LONG_TIMEOUT_MILLIS)).isEqualTo("no");
-            assertThatThrownBy(() -> get(secure, LONG_TIMEOUT_MILLIS, LONG_TIMEOUT_MILLIS))
+            assertThat(get(plain)).isEqualTo("no");
+            assertThatThrownBy(() -> get(secure))
                     .isInstanceOf(NotSentException.class)
                     .hasMessageContaining("responds with HTTP 403");
         }
@@ -381,21 +377,16 @@ class ConnectionPoolTest {
     }
 
     @Test
-    void aHostNameWithAnUnderscoreIsVerified(@TempDir Path directory) throws Exception {
+    void aHostNameWithAnUnderscoreIsVerified() throws Exception {
         ProxySelector.setDefault(ProxySelector.of((InetSocketAddress) server.getLocalSocketAddress()));
-        var authority = new TestAuthority("shop");
-        Path serverPem = authority.issue("queue_1.invalid").writeTo(directory.resolve("server.pem"));
-        Path ca = TestAuthority.write(directory.resolve("ca.pem"), TestAuthority.pem(authority.certificate));
-        try (NodeTls tls = NodeTls.ofServer(Tls.pem(serverPem));
-                var named = new ConnectionPool(
-                        address("queue_1.invalid:3000"), ClientTrust.of(Tls.trust(ca)), Clock.SYSTEM, threads);
-                var other = new ConnectionPool(
-                        address("queue_2.invalid:3000"), ClientTrust.of(Tls.trust(ca)), Clock.SYSTEM, threads)) {
+        try (NodeTls tls = serverTls("queue_1.invalid");
+                var named = securePool(address("queue_1.invalid:3000"));
+                var other = securePool(address("queue_2.invalid:3000"))) {
             var unused = threads.submit(() -> answerThroughTunnel(tls));
-            assertThat(get(named, LONG_TIMEOUT_MILLIS, LONG_TIMEOUT_MILLIS)).isEqualTo("ok");
+            assertThat(get(named)).isEqualTo("ok");
 
             unused = threads.submit(() -> answerThroughTunnel(tls));
-            assertThatThrownBy(() -> get(other, LONG_TIMEOUT_MILLIS, LONG_TIMEOUT_MILLIS))
+            assertThatThrownBy(() -> get(other))
                     .isInstanceOf(NotSentException.class)
                     .hasStackTraceContaining("No subject alternative DNS name matching queue_2.invalid");
         }
@@ -404,15 +395,11 @@ class ConnectionPoolTest {
     /** Plays both the proxy and the server behind it. */
     private byte[] answerThroughTunnel(NodeTls tls) throws IOException {
         try (Socket client = server.accept()) {
-            var connect = new StringBuilder();
-            while (!connect.toString().endsWith("\r\n\r\n")) {
-                connect.append((char) new DataInputStream(client.getInputStream()).readByte());
-            }
-            client.getOutputStream().write("HTTP/1.1 200 OK\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+            FaultProxy.readHead(client.getInputStream());
+            client.getOutputStream().write("HTTP/1.1 200 OK\r\n\r\n".getBytes(ISO_8859_1));
             Socket socket = tls.https().getSocketFactory().createSocket(client, null, false);
             socket.getOutputStream()
-                    .write("HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 2\r\n\r\nok"
-                            .getBytes(StandardCharsets.US_ASCII));
+                    .write("HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 2\r\n\r\nok".getBytes(ISO_8859_1));
             return socket.getInputStream().readAllBytes();
         }
     }

@@ -34,15 +34,11 @@ class HostAddressesTest {
                 return records;
             });
 
-    HostAddressesTest() throws IOException {}
-
     @AfterEach
-    void close() throws IOException {
+    void close() {
         pool.close();
         threads.shutdownNow();
-        for (StubServer server : List.of(a, b, c)) {
-            server.close();
-        }
+        List.of(a, b, c).forEach(StubServer::close);
     }
 
     private String get() throws IOException {

@@ -29,17 +29,12 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Fails if a send option is added to the API but not to the table or the OpenAPI document. */
 @Tag("deterministic")
 class SendOptionTest {
-    private static final Map<Class<?>, Object> SAMPLES = Map.of(
-            String.class,
-            "a \"b\"",
-            Duration.class,
-            Duration.ofMillis(1_500),
-            Instant.class,
-            Instant.parse("2030-01-31T09:00:00.5Z"),
-            int.class,
-            7,
-            boolean.class,
-            true);
+    private static final Map<Class<?>, Object> SAMPLES = Map.ofEntries(
+            Map.entry(String.class, "a \"b\""),
+            Map.entry(Duration.class, Duration.ofMillis(1_500)),
+            Map.entry(Instant.class, Instant.parse("2030-01-31T09:00:00.5Z")),
+            Map.entry(int.class, 7),
+            Map.entry(boolean.class, true));
 
     /** The methods of {@link SendOptions} that set one option. */
     static Stream<Method> setters() {

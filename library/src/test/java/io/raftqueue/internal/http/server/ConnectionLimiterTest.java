@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.xnio.IoUtils;
 import org.xnio.OptionMap;
@@ -18,6 +19,11 @@ import org.xnio.Xnio;
 import org.xnio.XnioWorker;
 
 class ConnectionLimiterTest {
+    @AutoClose("shutdown")
+    private final XnioWorker worker = Xnio.getInstance().createWorker(OptionMap.create(Options.WORKER_IO_THREADS, 1));
+
+    ConnectionLimiterTest() throws IOException {}
+
     @Test
     void theTablesStayChargedForThePeakOfConnectionsUntilTheServerCloses() {
         var budget = new HeapBudget(128 << 20);
@@ -35,58 +41,48 @@ class ConnectionLimiterTest {
     /** In a burst, an I/O thread reads hundreds of new bodies before it closes the connections that they have evicted. */
     @Test
     void anEvictedConnectionStaysChargedUntilItIsClosed() throws IOException {
-        XnioWorker worker = Xnio.getInstance().createWorker(OptionMap.EMPTY);
         var burst = new CompletableFuture<Void>();
-        try {
-            var pipe = worker.createFullDuplexPipeConnection();
-            try (StreamConnection idle = pipe.getLeftSide();
-                    StreamConnection next = pipe.getRightSide()) {
-                var memory = new ConnectionMemory(new HeapBudget(128 << 20));
-                var limiter = new ConnectionLimiter(1, memory);
-                limiter.admit(idle);
-                long each = memory.used();
-                long rest = memory.limitOfOthers() - each;
-                idle.getIoThread().execute(burst::join);
+        var pipe = worker.createFullDuplexPipeConnection();
+        try (StreamConnection idle = pipe.getLeftSide();
+                StreamConnection next = pipe.getRightSide()) {
+            var memory = new ConnectionMemory(new HeapBudget(128 << 20));
+            var limiter = new ConnectionLimiter(1, memory);
+            limiter.admit(idle);
+            long each = memory.used();
+            long rest = memory.limitOfOthers() - each;
+            idle.getIoThread().execute(burst::join);
 
-                limiter.admit(next);
+            limiter.admit(next);
 
-                assertThat(memory.used()).isEqualTo(2 * each);
-                assertThat(limiter.accountOf(next).hasRoomFor(rest)).isFalse();
-                assertThat(limiter.accountOf(idle).hasRoomFor(1)).isFalse();
-                burst.complete(null);
-                await().until(() -> memory.used() == each);
-                assertThat(limiter.accountOf(next).hasRoomFor(rest)).isTrue();
-            }
+            assertThat(memory.used()).isEqualTo(2 * each);
+            assertThat(limiter.accountOf(next).hasRoomFor(rest)).isFalse();
+            assertThat(limiter.accountOf(idle).hasRoomFor(1)).isFalse();
+            burst.complete(null);
+            await().until(() -> memory.used() == each);
+            assertThat(limiter.accountOf(next).hasRoomFor(rest)).isTrue();
         } finally {
             burst.complete(null);
-            worker.shutdown();
         }
     }
 
     @Test
     void anEvictedConnectionIsClosedOnItsOwnThread() throws IOException {
-        XnioWorker worker = Xnio.getInstance().createWorker(OptionMap.EMPTY);
-        try {
-            var pipe = worker.createFullDuplexPipeConnection();
-            try (StreamConnection idle = pipe.getLeftSide();
-                    StreamConnection next = pipe.getRightSide()) {
-                var closedBy = new CompletableFuture<Thread>();
-                idle.setCloseListener(closed -> closedBy.complete(Thread.currentThread()));
-                var limiter = new ConnectionLimiter(1, new ConnectionMemory(new HeapBudget(128 << 20)));
+        var pipe = worker.createFullDuplexPipeConnection();
+        try (StreamConnection idle = pipe.getLeftSide();
+                StreamConnection next = pipe.getRightSide()) {
+            var closedBy = new CompletableFuture<Thread>();
+            idle.setCloseListener(closed -> closedBy.complete(Thread.currentThread()));
+            var limiter = new ConnectionLimiter(1, new ConnectionMemory(new HeapBudget(128 << 20)));
 
-                assertThat(limiter.admit(idle)).isTrue();
-                assertThat(limiter.admit(next)).isTrue();
+            assertThat(limiter.admit(idle)).isTrue();
+            assertThat(limiter.admit(next)).isTrue();
 
-                assertThat(closedBy).succeedsWithin(Duration.ofMinutes(1)).isSameAs(idle.getIoThread());
-            }
-        } finally {
-            worker.shutdown();
+            assertThat(closedBy).succeedsWithin(Duration.ofMinutes(1)).isSameAs(idle.getIoThread());
         }
     }
 
     @Test
     void aBurstOfConnectionsClosesThoseThatItEvictsBeforeItEnds() throws IOException {
-        XnioWorker worker = Xnio.getInstance().createWorker(OptionMap.create(Options.WORKER_IO_THREADS, 1));
         var burst = new ArrayList<StreamConnection>();
         try {
             while (burst.size() < 20) {
@@ -105,7 +101,6 @@ class ConnectionLimiterTest {
             assertThat(openAtItsEnd.join()).isEqualTo(2);
         } finally {
             burst.forEach(IoUtils::safeClose);
-            worker.shutdown();
         }
     }
 }

@@ -7,8 +7,6 @@ import io.raftqueue.Message;
 import io.raftqueue.RaftNode;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.RawHttp;
-import io.raftqueue.internal.base.text.HostPort;
-import io.raftqueue.internal.http.auth.AccessControl;
 import io.raftqueue.internal.http.routes.RestApi;
 import io.raftqueue.internal.model.protocol.ClientRequest;
 import io.raftqueue.internal.model.spi.InternalNode;
@@ -26,7 +24,6 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -58,22 +55,15 @@ class RequestBodyTest {
     /** The connection of each request. */
     private final List<HttpServerConnection> connections = new CopyOnWriteArrayList<>();
 
-    private UndertowServer server = serve(node);
+    private UndertowServer server = serve(TestServers.DEFAULT_LIMITS);
 
-    private UndertowServer serve(RaftNode served) {
-        return serve(served, Limits.defaults(Limits.DEFAULT_BODY_BYTES));
+    private void restart(long bodyMemory, Duration bodyTimeout, Duration responseTimeout) {
+        server.close();
+        server = serve(new Limits(Limits.DEFAULT_BODY_BYTES, bodyMemory, 100, 100, bodyTimeout, responseTimeout));
     }
 
-    private UndertowServer serve(RaftNode served, Limits limits) {
-        HostPort listen = HostPort.parse("address", "localhost:0", HostPort.Use.BIND_ANY_PORT);
-        var started = UndertowServer.start(
-                served,
-                listen,
-                listen.resolve(),
-                limits,
-                Set.of(),
-                new AccessControl(null, null, false),
-                List.of(new RestApi(InternalNode.of(served))));
+    private UndertowServer serve(Limits limits) {
+        var started = TestServers.start(node, limits, null, new RestApi(InternalNode.of(node)));
         HttpHandler router = started.listener().getRootHandler();
         started.listener().setRootHandler(exchange -> {
             connections.add((HttpServerConnection) exchange.getConnection());
@@ -95,8 +85,7 @@ class RequestBodyTest {
     @Tag("gate")
     void bodyThatKeepsArrivingMayTakeLongerThanTheTimeout() throws Exception {
         Duration timeout = Duration.ofSeconds(2);
-        server.close();
-        server = serve(node, new Limits(Limits.DEFAULT_BODY_BYTES, 32 << 20, 100, 100, timeout, timeout));
+        restart(32 << 20, timeout, timeout);
         try (var narrow = new FaultProxy(server.address()).bandwidth(250_000)) {
             var request = HttpRequest.newBuilder(URI.create("http://" + narrow.address() + "/queues/q/messages"))
                     .version(HttpClient.Version.HTTP_1_1)
@@ -115,8 +104,7 @@ class RequestBodyTest {
     @Tag("gate")
     void stalledUploadYieldsItsMemoryAndSlowUploadKeepsIt() throws IOException {
         Duration never = Duration.ofHours(1);
-        server.close();
-        server = serve(node, new Limits(Limits.DEFAULT_BODY_BYTES, 500_000, 100, 100, never, never));
+        restart(500_000, never, never);
         String upload = request(SEND, "x".repeat(200_000));
         var sent = new AtomicInteger(100_000);
         try (var slow = new RawHttp(server.address());
@@ -142,10 +130,7 @@ class RequestBodyTest {
 
     @Test
     void uploadThatTimedOutHoldsNoMemoryWhileItsConnectionLingers() throws IOException {
-        server.close();
-        server = serve(
-                node,
-                new Limits(Limits.DEFAULT_BODY_BYTES, 500_000, 100, 100, Duration.ofMillis(200), Duration.ofHours(1)));
+        restart(500_000, Duration.ofMillis(200), Duration.ofHours(1));
         try (var stalled = new RawHttp(server.address())) {
             stalled.write(request(SEND, "x".repeat(200_000)).substring(0, 100_000));
 

@@ -6,10 +6,8 @@ import io.raftqueue.http.RawHttp;
 import io.raftqueue.internal.base.access.AccessFile;
 import io.raftqueue.internal.base.access.ClientRole;
 import io.raftqueue.internal.base.access.CurrentAccess;
-import io.raftqueue.internal.base.text.HostPort;
 import io.raftqueue.internal.http.ErrorFormat;
 import io.raftqueue.internal.http.Problem;
-import io.raftqueue.internal.http.auth.AccessControl;
 import io.raftqueue.internal.http.auth.Permission;
 import io.raftqueue.internal.http.routes.RestApi;
 import io.raftqueue.internal.node.SingleNodeFixture;
@@ -46,15 +44,8 @@ class SecondProtocolTest {
         };
         Protocol xml = context -> context.routes()
                 .add("POST", "/xml", new Route(full, Permission.onQueue(ClientRole.SEND, "q"), XML, 4, Set.of()));
-        HostPort listen = HostPort.parse("address", "localhost:0", HostPort.Use.BIND_ANY_PORT);
-        server = UndertowServer.start(
-                fixture.node,
-                listen,
-                listen.resolve(),
-                Limits.defaults(Limits.DEFAULT_BODY_BYTES),
-                Set.of(),
-                new AccessControl(new CurrentAccess(access), null, false),
-                List.of(new RestApi(fixture.node), xml));
+        server = TestServers.start(
+                fixture.node, TestServers.DEFAULT_LIMITS, new CurrentAccess(access), new RestApi(fixture.node), xml);
     }
 
     private String post(String path, int bytes, String... headers) throws IOException {

@@ -4,15 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.http.RawHttp;
-import io.raftqueue.internal.base.text.HostPort;
 import io.raftqueue.internal.http.Response;
-import io.raftqueue.internal.http.auth.AccessControl;
 import io.raftqueue.internal.http.auth.Permission;
 import io.raftqueue.internal.http.json.ProblemJson;
 import io.raftqueue.internal.node.SingleNodeFixture;
 import java.io.IOException;
 import java.lang.ref.WeakReference;
-import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AutoClose;
@@ -47,15 +44,7 @@ class SentResponseTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void isFreedWhileTheNextRequestWaits(boolean pipelined) throws IOException {
-        HostPort listen = HostPort.parse("address", "localhost:0", HostPort.Use.BIND_ANY_PORT);
-        UndertowServer server = UndertowServer.start(
-                fixture.node,
-                listen,
-                listen.resolve(),
-                Limits.defaults(Limits.DEFAULT_BODY_BYTES),
-                Set.of(),
-                new AccessControl(null, null, false),
-                List.of(this::addRoutes));
+        UndertowServer server = TestServers.start(fixture.node, TestServers.DEFAULT_LIMITS, null, this::addRoutes);
         try (var connection = new RawHttp(server.address())) {
             connection.write(pipelined ? LARGE + WAITING : LARGE);
             assertThat(connection.read().body()).hasSize(100_000);

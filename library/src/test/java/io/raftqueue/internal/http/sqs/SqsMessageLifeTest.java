@@ -32,11 +32,7 @@ class SqsMessageLifeTest {
 
         /** @param body JSON with single quotes */
         JsonNode call(String action, String queue, String body, String... headers) throws IOException {
-            var all = new ArrayList<>(List.of(headers));
-            all.add("X-Amz-Target: AmazonSQS." + action);
-            String json = body.replace('\'', '"');
-            return RawHttp.once(http.address(), "POST /000000000000/" + queue, json, all.toArray(String[]::new))
-                    .json();
+            return RawHttp.sqs(http.address(), queue, action, body, headers).json();
         }
 
         void create(String queue, String attributes) throws IOException {

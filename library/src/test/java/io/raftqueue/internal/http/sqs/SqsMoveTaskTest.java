@@ -37,7 +37,7 @@ class SqsMoveTaskTest {
             queue(name).send("from " + name);
             queue(name).leaseAsync(WAIT).join().reject("failed");
         }
-        await().atMost(WAIT).until(() -> queue("dead").size() == 2);
+        await().until(() -> queue("dead").size() == 2);
     }
 
     private RaftQueue<String> queue(String name) {
@@ -55,8 +55,7 @@ class SqsMoveTaskTest {
     }
 
     private ListMessageMoveTasksResultEntry awaitLatest(String status, long moved) {
-        return await().atMost(WAIT)
-                .until(
+        return await().until(
                         () -> sqs.listMessageMoveTasks(r -> r.sourceArn(arn("dead")))
                                 .results()
                                 .get(0),

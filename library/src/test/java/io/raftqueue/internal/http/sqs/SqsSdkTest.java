@@ -453,14 +453,10 @@ class SqsSdkTest {
         String url = create(
                 name + ".fifo",
                 Map.of(
-                        "FifoQueue",
-                        "true",
-                        "DeduplicationScope",
-                        "messageGroup",
-                        "VisibilityTimeout",
-                        "600",
-                        "RedrivePolicy",
-                        redriveTo(dead, 1)));
+                        "FifoQueue", "true",
+                        "DeduplicationScope", "messageGroup",
+                        "VisibilityTimeout", "600",
+                        "RedrivePolicy", redriveTo(dead, 1)));
         String first = send(url, "a", "a", "same").messageId();
         assertThat(send(url, "again", "a", "same").messageId()).isEqualTo(first);
         changeVisibility(url, one(url), 0);

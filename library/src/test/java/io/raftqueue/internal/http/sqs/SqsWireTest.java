@@ -15,7 +15,6 @@ import io.raftqueue.internal.node.SingleNodeFixture;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.URLEncoder;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -61,19 +60,14 @@ class SqsWireTest {
     }
 
     private RawResponse json(String action, String body, String... headers) throws IOException {
-        var all = new ArrayList<>(List.of(headers));
-        all.add("X-Amz-Target: AmazonSQS." + action);
-        return post(path, body, all.toArray(String[]::new));
+        return RawHttp.sqs(cluster.address(1), name, action, body, headers);
     }
 
     private static String xpath(RawResponse response, String expression) throws Exception {
-        return XPathFactory.newInstance()
-                .newXPath()
-                .evaluate(
-                        expression,
-                        DocumentBuilderFactory.newInstance()
-                                .newDocumentBuilder()
-                                .parse(new ByteArrayInputStream(response.body())));
+        var xml = DocumentBuilderFactory.newInstance()
+                .newDocumentBuilder()
+                .parse(new ByteArrayInputStream(response.body()));
+        return XPathFactory.newInstance().newXPath().evaluate(expression, xml);
     }
 
     private long sent() {
@@ -273,9 +267,7 @@ class SqsWireTest {
             })
     void browserCannotChangeAQueueByGet(String headers) throws Exception {
         for (String target : List.of(path + "?", "/?QueueUrl=" + name + "&")) {
-            RawResponse response = get(target + "Action=SendMessage&MessageBody=a", headers.split("\\|"));
-
-            assertStatus(403, response);
+            assertStatus(403, get(target + "Action=SendMessage&MessageBody=a", headers.split("\\|")));
         }
         assertThat(sent()).isZero();
     }
