@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.simulation.ChildJvm;
 import io.raftqueue.simulation.FreePorts;
+import io.raftqueue.simulation.TestFiles;
 import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 import javax.tools.ToolProvider;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -66,9 +66,7 @@ class AheadOfTimeTest {
                 classPath(),
                 "-d",
                 directory.resolve("classes").toString()));
-        try (Stream<Path> files = Files.walk(directory.resolve("sources"))) {
-            files.filter(Files::isRegularFile).map(Path::toString).forEach(javac::add);
-        }
+        TestFiles.below(directory.resolve("sources"), "").forEach(file -> javac.add(file.toString()));
         assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, javac.toArray(String[]::new)))
                 .isZero();
 

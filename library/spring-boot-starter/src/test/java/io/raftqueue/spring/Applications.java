@@ -1,12 +1,13 @@
 package io.raftqueue.spring;
 
 import io.raftqueue.QueueProvider;
+import io.raftqueue.simulation.Resources;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
@@ -28,7 +29,8 @@ import org.springframework.context.support.GenericApplicationContext;
 public final class Applications implements AfterEachCallback {
     public static final String TEMPORARY = "raftqueue.temporary=true";
 
-    private final List<AutoCloseable> open = new CopyOnWriteArrayList<>();
+    final Warnings warnings = new Warnings();
+    private final Resources open = new Resources();
 
     /** Starts in a fraction of the time that {@link Everything} takes. */
     @ImportAutoConfiguration({
@@ -52,10 +54,21 @@ public final class Applications implements AfterEachCallback {
 
     /** Starts an application on a node of the test, which does not close with it. */
     public ConfigurableApplicationContext startOn(QueueProvider node, Class<?> bean, String... properties) {
-        return start(
-                List.of(bean, StarterOnly.class),
-                context -> context.getBeanFactory().registerSingleton("node", node),
-                properties);
+        return start(List.of(bean, StarterOnly.class), singletons(Map.of("node", node)), properties);
+    }
+
+    /** Starts an application that has these objects of the test as beans, by their names. They do not close with it. */
+    public ConfigurableApplicationContext startWith(Map<String, ?> beans, String... properties) {
+        return start(List.of(StarterOnly.class), singletons(beans), properties);
+    }
+
+    /** Starts an application with all of Spring Boot's auto-configuration. */
+    ConfigurableApplicationContext startEverything(Class<?> bean, String... properties) {
+        return start(List.of(bean, Everything.class), context -> {}, properties);
+    }
+
+    public static Consumer<GenericApplicationContext> singletons(Map<String, ?> beans) {
+        return context -> beans.forEach(context.getBeanFactory()::registerSingleton);
     }
 
     public ConfigurableApplicationContext start(
@@ -64,7 +77,10 @@ public final class Applications implements AfterEachCallback {
         application.setWebApplicationType(WebApplicationType.NONE);
         application.setBannerMode(Banner.Mode.OFF);
         application.setRegisterShutdownHook(false);
-        application.addInitializers(context -> beans.accept((GenericApplicationContext) context));
+        application.addInitializers(context -> {
+            warnings.collect();
+            beans.accept((GenericApplicationContext) context);
+        });
         return closeLater(application.run(
                 List.of(properties).stream().map(property -> "--" + property).toArray(String[]::new)));
     }
@@ -80,15 +96,13 @@ public final class Applications implements AfterEachCallback {
     }
 
     public <T extends AutoCloseable> T closeLater(T resource) {
-        open.add(0, resource);
-        return resource;
+        return open.add(resource);
     }
 
     @Override
     public void afterEach(ExtensionContext context) throws Exception {
-        for (AutoCloseable resource : open) {
-            resource.close();
+        try (open) {
+            warnings.afterEach(context);
         }
-        open.clear();
     }
 }

@@ -2,10 +2,8 @@ package io.raftqueue.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
 import io.raftqueue.codec.JsonCodec;
+import io.raftqueue.internal.engine.replica.LoggedLines;
 import java.util.List;
 import java.util.Map;
 import java.util.TimeZone;
@@ -15,20 +13,13 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.parallel.Isolated;
-import org.slf4j.LoggerFactory;
 
 /** A payload arrives equal or its sender is warned, with the mapper of the running Spring Boot. */
 @Tag("gate")
 @Isolated("changes the default time zone")
-class ChangedPayloadsTest {
-    @RegisterExtension
-    final Applications applications = new Applications();
-
+class ChangedPayloadsTest extends StarterFixture {
     private final TimeZone originalZone = TimeZone.getDefault();
-    private final Logger logger = (Logger) LoggerFactory.getLogger(JsonCodec.class);
-    private final ListAppender<ILoggingEvent> log = new ListAppender<>();
 
     record Invoice(java.sql.Date due, List<String> to) {
         public List<String> getRecipients() {
@@ -57,17 +48,14 @@ class ChangedPayloadsTest {
 
     @AfterEach
     void restore() {
-        logger.detachAppender(log);
         TimeZone.setDefault(originalZone);
     }
 
     @Test
     void onlyAPayloadThatChangesCausesAWarning() throws Exception {
         TimeZone.setDefault(TimeZone.getTimeZone("America/Los_Angeles"));
-        var application = applications.start(
-                List.of(Invoices.class, Applications.Everything.class), beans -> {}, Applications.TEMPORARY);
-        log.start();
-        logger.addAppender(log);
+        var application = applications.startEverything(Invoices.class, Applications.TEMPORARY);
+        var log = applications.closeLater(new LoggedLines(JsonCodec.class));
         QueueTemplate queues = application.getBean(QueueTemplate.class);
 
         var invoice = new Wrapped<>(new Invoice(java.sql.Date.valueOf("2027-03-01"), List.of("Ada")));
@@ -78,14 +66,10 @@ class ChangedPayloadsTest {
         for (Object sound : List.of(List.of(invoice), Map.of("id", 5L), payment, payment)) {
             queues.send("other", sound);
         }
-        assertThat(log.list).isEmpty();
+        assertThat(log.messages()).isEmpty();
 
         payment.isRefund = true;
         queues.send("other", payment);
-        assertThat(log.list)
-                .map(ILoggingEvent::getFormattedMessage)
-                .singleElement()
-                .asString()
-                .contains("Payment", "isRefund changes");
+        assertThat(log.messages()).singleElement().asString().contains("Payment", "isRefund changes");
     }
 }

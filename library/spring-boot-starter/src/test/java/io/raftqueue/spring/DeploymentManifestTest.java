@@ -22,7 +22,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.beans.factory.config.YamlPropertiesFactoryBean;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -33,14 +32,11 @@ import org.springframework.core.io.FileSystemResource;
 @Tag("slow")
 @Timeout(300)
 @EnabledOnOs(OS.LINUX) // other systems have only one loopback address
-class DeploymentManifestTest {
+class DeploymentManifestTest extends StarterFixture {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     @TempDir
     Path directory;
-
-    @RegisterExtension
-    final Applications applications = new Applications();
 
     private final int port = FreePorts.one();
     private final Properties manifest = readManifest();
@@ -51,8 +47,7 @@ class DeploymentManifestTest {
         var pods = List.of(startPod(1, Map.of()), startPod(2, Map.of()), startPod(3, Map.of()));
         var bootstrap = startPod(0, Map.of("RAFTQUEUE_BOOTSTRAP", "true"));
         for (var pod : pods) {
-            await().atMost(TIMEOUT)
-                    .until(() -> pod.getBean(QueueHealth.class).check().status() == QueueHealth.Status.UP);
+            await().atMost(TIMEOUT).until(() -> report(pod).status() == QueueHealth.Status.UP);
             assertThat(pod.getBean(RaftQueueProperties.class).sslBundle()).isEqualTo("queue");
         }
         bootstrap.getBean(QueueTemplate.class).send("orders", "hello");

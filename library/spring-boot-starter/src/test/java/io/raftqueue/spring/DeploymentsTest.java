@@ -35,7 +35,6 @@ import java.util.stream.Stream;
 import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -51,17 +50,11 @@ import org.springframework.context.support.GenericApplicationContext;
 
 /** The subscription, the settings and the schedule that a service declares survive its deployments. */
 @SuppressWarnings("UnusedMethod") // the starter finds listeners by reflection
-class DeploymentsTest {
+class DeploymentsTest extends StarterFixture {
     private record Version(String filter, String lease, String cron) {}
 
     private static final Version OLD = new Version("type=paid,refunded", "5m", "* * * * * *");
     private static final Version NEW = new Version("type=paid,shipped", "7m", "*/2 * * * * *");
-
-    @RegisterExtension
-    final Applications applications = new Applications();
-
-    @RegisterExtension
-    final Warnings warnings = new Warnings();
 
     @TempDir
     Path directory;
@@ -280,7 +273,6 @@ class DeploymentsTest {
         instances.add(applications.start(
                 List.of(StarterOnly.class),
                 more.andThen(beans -> {
-                    warnings.collect();
                     beans.registerBean(Billing.class, () -> billing);
                     if (embedded) {
                         beans.getBeanFactory().registerSingleton("node", node);
@@ -358,10 +350,7 @@ class DeploymentsTest {
 
     /** Returns what the oldest instance reports. */
     private String differences() {
-        return instances
-                .element()
-                .getBean(QueueHealth.class)
-                .check()
+        return report(instances.element())
                 .details()
                 .getOrDefault("differences", "")
                 .toString();

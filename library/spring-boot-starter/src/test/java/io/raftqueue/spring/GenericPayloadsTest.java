@@ -7,7 +7,6 @@ import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.raftqueue.Delivery;
 import io.raftqueue.Message;
-import io.raftqueue.spring.Applications.Everything;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
@@ -15,15 +14,11 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Generic payloads and parameters, with the mapper of the running Spring Boot. */
 @Tag("gate")
 @SuppressWarnings("UnusedMethod") // the starter finds listeners by reflection
-class GenericPayloadsTest {
-    @RegisterExtension
-    final Applications applications = new Applications();
-
+class GenericPayloadsTest extends StarterFixture {
     @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
     @JsonSubTypes({
         @JsonSubTypes.Type(value = Placed.class, name = "placed"),
@@ -73,7 +68,7 @@ class GenericPayloadsTest {
 
     @Test
     void typeIdsSurviveErasure() throws Exception {
-        var application = applications.start(List.of(Envelopes.class, Everything.class), beans -> {}, TEMPORARY);
+        var application = applications.startEverything(Envelopes.class, TEMPORARY);
         QueueTemplate queues = application.getBean(QueueTemplate.class);
         List<Event> events = List.of(new Placed("1"), new Cancelled("2", "late"));
         for (Map.Entry<String, ?> sent : List.of(

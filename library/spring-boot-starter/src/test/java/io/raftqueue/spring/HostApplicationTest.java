@@ -24,7 +24,6 @@ import java.util.jar.JarEntry;
 import java.util.jar.JarOutputStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -35,7 +34,6 @@ import org.springframework.boot.diagnostics.FailureAnalyzer;
 import org.springframework.boot.test.context.TestConfiguration;
 import org.springframework.context.ApplicationEvent;
 import org.springframework.context.ApplicationListener;
-import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Primary;
 import org.springframework.context.event.SimpleApplicationEventMulticaster;
@@ -48,15 +46,9 @@ import org.springframework.samples.clinic.Visits;
 /** The starter in applications that were not written around it. */
 @Tag("gate")
 @SuppressWarnings({"UnusedMethod", "UnusedVariable"}) // Spring finds these by reflection
-class HostApplicationTest {
+class HostApplicationTest extends StarterFixture {
     @TempDir
     static Path directory;
-
-    @RegisterExtension
-    final Applications applications = new Applications();
-
-    @RegisterExtension
-    final Warnings warnings = new Warnings();
 
     static class Orders {
         final BlockingQueue<String> received = new LinkedBlockingQueue<>();
@@ -65,10 +57,6 @@ class HostApplicationTest {
         void ship(String order) {
             received.add(order);
         }
-    }
-
-    private ConfigurableApplicationContext start(Class<?> bean, String... properties) {
-        return applications.start(List.of(bean, StarterOnly.class), beans -> warnings.collect(), properties);
     }
 
     @Test
@@ -104,13 +92,14 @@ class HostApplicationTest {
                 .hasValueSatisfying(analysis -> assertThat(analysis.getAction()).contains("raftqueue.servers="));
     }
 
-    /** Returns the directory that the starter chooses while this entry is on the class path. */
+    /** Returns the properties as the starter resolves them while this entry is on the class path. */
+    private RaftQueueProperties resolvedWith(Path classPathEntry, String property) throws Exception {
+        return withClassPath(classPathEntry, () -> applications.start(TEMPORARY, property))
+                .getBean(RaftQueueProperties.class);
+    }
+
     private Path directoryWith(Path classPathEntry, Path configured) throws Exception {
-        return withClassPath(
-                classPathEntry,
-                () -> start(StarterOnly.class, TEMPORARY, "raftqueue.directory=" + configured)
-                        .getBean(RaftQueueProperties.class)
-                        .directory());
+        return resolvedWith(classPathEntry, "raftqueue.directory=" + configured).directory();
     }
 
     @Test
@@ -138,18 +127,15 @@ class HostApplicationTest {
                 .start()) {
             old.queue("orders", PayloadCodec.string()).send("kept");
         }
-        var application = withClassPath(classes, () -> start(Orders.class, "raftqueue.directory=data"));
+        var application = withClassPath(classes, () -> applications.start(Orders.class, "raftqueue.directory=data"));
         assertThat(application.getBean(Orders.class).received.take()).isEqualTo("kept");
         assertThat(warnings.lines)
                 .anySatisfy(line -> assertThat(line).contains("old-classes", "move the node's files"));
     }
 
     private Path tokenFileWith(Path classPathEntry, Path configured) throws Exception {
-        return withClassPath(
-                classPathEntry,
-                () -> start(StarterOnly.class, TEMPORARY, "raftqueue.token-file=" + configured)
-                        .getBean(RaftQueueProperties.class)
-                        .tokenFile());
+        return resolvedWith(classPathEntry, "raftqueue.token-file=" + configured)
+                .tokenFile();
     }
 
     @Test
@@ -206,12 +192,12 @@ class HostApplicationTest {
                 beans -> beans.registerBean("applicationEventMulticaster", LateReadyEvent.class, () -> multicaster),
                 TEMPORARY);
         multicaster.held.forEach(Runnable::run);
-        assertThat(application.getBean(QueueListeners.class).workers("orders")).hasSize(1);
+        assertThat(workers(application, "orders")).hasSize(1);
     }
 
     @Test
     void aListenerMayBeInAnyPackage() {
-        assertThat(start(Visits.class, TEMPORARY).getBean(QueueListeners.class).workers("visits"))
+        assertThat(workers(applications.start(Visits.class, TEMPORARY), "visits"))
                 .hasSize(1);
     }
 
@@ -225,9 +211,7 @@ class HostApplicationTest {
 
     @Test
     void listenersThatShareAQueueAreReported() {
-        assertThat(start(TwoTypes.class, TEMPORARY)
-                        .getBean(QueueListeners.class)
-                        .workers("events"))
+        assertThat(workers(applications.start(TwoTypes.class, TEMPORARY), "events"))
                 .hasSize(2);
         assertThat(warnings.lines)
                 .anySatisfy(line -> assertThat(line).contains("TwoTypes.refund, TwoTypes.ship", "its own queue"));
@@ -247,16 +231,13 @@ class HostApplicationTest {
         try (RaftNode node = OwnNode.realNode(real)) {
             node.queue("orders", PayloadCodec.string()).send("real");
         }
-        var test = start(OwnNode.class, TEMPORARY, "real=" + real);
+        var test = applications.start(OwnNode.class, TEMPORARY, "real=" + real);
         test.getBean(QueueTemplate.class).send("orders", "test");
         assertThat(test.getBean(OwnNode.class).received.take()).isEqualTo("test");
         assertThat(warnings.lines).anySatisfy(line -> assertThat(line).contains("raftqueue.temporary", "realNode"));
 
-        assertThat(start(OwnNode.class, "real=" + real)
-                        .getBean(OwnNode.class)
-                        .received
-                        .take())
-                .isEqualTo("real");
+        var production = applications.start(OwnNode.class, "real=" + real);
+        assertThat(production.getBean(OwnNode.class).received.take()).isEqualTo("real");
     }
 
     @TestConfiguration
@@ -269,7 +250,7 @@ class HostApplicationTest {
 
     @Test
     void temporaryLeavesTheNodeThatATestDefines() {
-        var test = start(NodeOfTheTest.class, TEMPORARY);
+        var test = applications.start(NodeOfTheTest.class, TEMPORARY);
         assertThat(test.getBean(QueueProvider.class)).isSameAs(test.getBean("preparedNode"));
     }
 
@@ -282,7 +263,7 @@ class HostApplicationTest {
 
     @Test
     void temporaryKeepsATestAwayFromTheApplicationsOwnClient() {
-        var test = start(OwnClient.class, TEMPORARY);
+        var test = applications.start(OwnClient.class, TEMPORARY);
         assertThat(test.getBean(QueueProvider.class)).isInstanceOf(RaftNode.class);
         test.getBean(QueueTemplate.class).send("orders", "test");
         await().until(() -> test.getBean(OwnClient.class).received.contains("test"));

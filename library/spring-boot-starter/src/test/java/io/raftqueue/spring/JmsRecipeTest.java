@@ -11,7 +11,6 @@ import io.raftqueue.http.HttpAdapter;
 import jakarta.jms.ConnectionFactory;
 import java.io.IOException;
 import java.net.URI;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -19,7 +18,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.context.annotation.Bean;
 import org.springframework.jms.annotation.JmsListener;
@@ -31,10 +29,7 @@ import software.amazon.awssdk.services.sqs.SqsClient;
 
 /** The manual's recipe for {@code @JmsListener}, with the properties that the page shows. */
 @Tag("gate")
-class JmsRecipeTest {
-    @RegisterExtension
-    final Applications applications = new Applications();
-
+class JmsRecipeTest extends StarterFixture {
     static class Jms {
         @Bean
         ConnectionFactory jms(
@@ -65,12 +60,11 @@ class JmsRecipeTest {
 
     @Test
     void aListenerThatThrowsLosesNothing() throws IOException {
-        RaftNode node = applications.closeLater(RaftNode.temporary());
+        RaftNode node = temporaryNode();
         node.queue("mails", PayloadCodec.string()).configure(unchanged -> unchanged);
-        HttpAdapter http = HttpAdapter.builder(node).address("127.0.0.1:0").start();
-        applications.closeLater(http);
+        HttpAdapter http = serve(node);
         List<String> properties =
-                new ArrayList<>(ManualExamplesTest.properties("../../server-launcher/docs/sqs.md", "spring.jms."));
+                new ArrayList<>(ManualExamplesTest.properties("server-launcher/docs/sqs.md", "spring.jms."));
         properties.replaceAll(line -> line.replace("localhost:3000", String.valueOf(http.address())));
         var application = applications.start(
                 List.of(Jms.class, Mails.class, Applications.Everything.class),
@@ -82,12 +76,11 @@ class JmsRecipeTest {
         mails.forEach(mail -> application.getBean(JmsTemplate.class).convertAndSend("mails", mail));
 
         Mails listener = application.getBean(Mails.class);
-        await().atMost(Duration.ofMinutes(1))
-                .until(() -> listener.failed.size() == 5
-                        && node.queueStats("mails").depth()
-                                        + node.queueStats("mails").leased()
-                                        + node.queueStats("mails").delayed()
-                                == 0);
+        await().until(() -> listener.failed.size() == 5
+                && node.queueStats("mails").depth()
+                                + node.queueStats("mails").leased()
+                                + node.queueStats("mails").delayed()
+                        == 0);
         await().untilAsserted(() -> assertThat(listener.sent).containsExactlyInAnyOrderElementsOf(mails));
     }
 }

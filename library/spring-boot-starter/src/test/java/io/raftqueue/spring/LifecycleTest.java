@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.raftqueue.QueueProvider;
 import io.raftqueue.RaftNode;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.simulation.Threads;
 import io.raftqueue.spring.Applications.StarterOnly;
 import java.util.Collections;
 import java.util.List;
@@ -15,33 +16,19 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.context.event.ApplicationReadyEvent;
 import org.springframework.context.ApplicationEventPublisher;
-import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.context.event.EventListener;
-import org.springframework.context.support.GenericApplicationContext;
 
 /** When listeners start and stop. The node outlives the application, with messages waiting before it starts. */
-class LifecycleTest {
-    @RegisterExtension
-    final Applications applications = new Applications();
-
-    private final RaftNode node = applications.closeLater(RaftNode.temporary());
+class LifecycleTest extends StarterFixture {
+    private final RaftNode node = temporaryNode();
 
     private void send(String queue, int count) {
         node.queue(queue, PayloadCodec.string()).sendAll(Collections.nCopies(count, "order"));
-    }
-
-    private void addNode(GenericApplicationContext context) {
-        context.getBeanFactory().registerSingleton("node", node); // not closed with the context
-    }
-
-    private ConfigurableApplicationContext start(Class<?> bean, String... properties) {
-        return applications.start(List.of(bean, StarterOnly.class), this::addNode, properties);
     }
 
     record Shipped(String order) {}
@@ -65,17 +52,14 @@ class LifecycleTest {
 
         @EventListener
         void ready(ApplicationReadyEvent event) {
-            workersWhenReady = event.getApplicationContext()
-                    .getBean(QueueListeners.class)
-                    .workers("orders")
-                    .size();
+            workersWhenReady = workers(event.getApplicationContext(), "orders").size();
         }
     }
 
     @Test
     void aBacklogIsHandledOnlyOnceTheApplicationIsReady() {
         send("orders", 20);
-        var application = start(Publishing.class);
+        var application = applications.startOn(node, Publishing.class);
         Publishing bean = application.getBean(Publishing.class);
         await().until(() -> node.queueStats("orders").acked() == 20);
         assertThat(bean.heard).hasValue(20);
@@ -86,14 +70,14 @@ class LifecycleTest {
     @Test
     void aPlainContextStartsListenersAndCanRestartThem() {
         var context = applications.closeLater(new AnnotationConfigApplicationContext());
-        addNode(context);
+        context.getBeanFactory().registerSingleton("node", node);
         context.register(Publishing.class, StarterOnly.class);
         context.refresh();
         send("orders", 1);
         await().until(() -> node.queueStats("orders").acked() == 1);
 
         context.stop();
-        assertThat(context.getBean(QueueListeners.class).workers("orders")).isEmpty();
+        assertThat(workers(context, "orders")).isEmpty();
         send("orders", 1);
         context.start();
         await().until(() -> node.queueStats("orders").acked() == 2);
@@ -132,8 +116,8 @@ class LifecycleTest {
     }
 
     private static List<String> threads(String prefix) {
-        return Thread.getAllStackTraces().keySet().stream()
-                .filter(thread -> thread.getName().startsWith(prefix) && !thread.isDaemon())
+        return Threads.named(prefix).stream()
+                .filter(thread -> !thread.isDaemon())
                 .map(Thread::getName)
                 .toList();
     }
@@ -142,7 +126,7 @@ class LifecycleTest {
     void atShutdownNoHandlerStartsAndAllDrainTogether() throws Exception {
         send("a", 10);
         send("b", 10);
-        var application = start(Blocking.class, "raftqueue.drain=5m");
+        var application = applications.startOn(node, Blocking.class, "raftqueue.drain=5m");
         Blocking bean = application.getBean(Blocking.class);
         await().until(() -> bean.started.size() == 2);
         assertThat(threads("raftqueue-keep-alive")).hasSize(1);
@@ -166,7 +150,7 @@ class LifecycleTest {
     void handlersThatOutlastTheDrainAreInterruptedAndNotAcknowledged() throws Exception {
         send("a", 1);
         send("b", 1);
-        var application = start(Blocking.class, "raftqueue.drain=100ms");
+        var application = applications.startOn(node, Blocking.class, "raftqueue.drain=100ms");
         Blocking bean = application.getBean(Blocking.class);
         await().until(() -> bean.started.size() == 2);
         application.close();

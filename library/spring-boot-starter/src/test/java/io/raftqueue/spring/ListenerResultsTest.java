@@ -12,7 +12,6 @@ import io.raftqueue.MessageOutcome.State;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.SendOptions;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.spring.Applications.Everything;
 import java.time.Duration;
 import java.time.LocalDate;
 import java.util.ArrayList;
@@ -134,8 +133,7 @@ class ListenerResultsTest {
             properties.add("raftqueue.queues." + queue + ".keep-outcomes=1h");
             properties.add("raftqueue.queues." + queue + ".max-deliveries=1");
         }
-        application = new Applications()
-                .start(List.of(Listeners.class, Everything.class), beans -> {}, properties.toArray(String[]::new));
+        application = new Applications().startEverything(Listeners.class, properties.toArray(String[]::new));
         queues = application.getBean(QueueTemplate.class);
     }
 
@@ -200,10 +198,9 @@ class ListenerResultsTest {
                     queues.sendOnCommit("any", "second", SendOptions.none().key("own")));
         });
 
-        await().atMost(Duration.ofMinutes(1))
-                .untilAsserted(() -> assertThat(keys)
-                        .map(key -> queue.outcomeByKey(key).result(String.class))
-                        .containsExactly("first", "second"));
+        await().untilAsserted(() -> assertThat(keys)
+                .map(key -> queue.outcomeByKey(key).result(String.class))
+                .containsExactly("first", "second"));
     }
 
     @ParameterizedTest

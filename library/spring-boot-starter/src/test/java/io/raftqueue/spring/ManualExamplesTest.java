@@ -11,21 +11,15 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.context.annotation.Bean;
 
 /** Runs the manual's examples that the example shop lacks. JavaSnippetsTest checks that the pages quote them exactly. */
-class ManualExamplesTest {
-    @RegisterExtension
-    final Applications applications = new Applications();
-
+class ManualExamplesTest extends StarterFixture {
     static class WebUi {
         @Bean
         HttpAdapter queueHttp(RaftNode node, @Value("${queue.http:localhost:3000}") String address) {
@@ -58,15 +52,13 @@ class ManualExamplesTest {
 
     /** Returns the lines of the page's {@code properties} block that contains this text. */
     static List<String> properties(String page, String text) throws IOException {
-        Path file = Path.of(page);
-        return new Page(file, Files.readAllLines(file))
-                .blocks("properties").stream()
-                        .map(Page.Block::text)
-                        .filter(block -> block.contains(text))
-                        .findFirst()
-                        .orElseThrow()
-                        .lines()
-                        .toList();
+        return Page.of(page).blocks("properties").stream()
+                .map(Page.Block::text)
+                .filter(block -> block.contains(text))
+                .findFirst()
+                .orElseThrow()
+                .lines()
+                .toList();
     }
 
     private static String get(String url) throws Exception {
@@ -80,7 +72,7 @@ class ManualExamplesTest {
         var application = applications.start(Billing.class, Applications.TEMPORARY);
         var mails = application.getBean(QueueTemplate.class).queue("mails", String.class);
 
-        await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> {
+        await().untilAsserted(() -> {
             TestClock.of(application.getBean(RaftNode.class)).advance(Duration.ofDays(1));
             assertThat(mails.poll()).startsWith("The invoices up to ");
         });

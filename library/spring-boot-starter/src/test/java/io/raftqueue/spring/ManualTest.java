@@ -7,8 +7,6 @@ import io.raftqueue.pages.Page;
 import java.io.IOException;
 import java.lang.reflect.Method;
 import java.lang.reflect.RecordComponent;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -20,8 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** The manual lists exactly the properties and attributes that exist. */
 class ManualTest {
     private static Page manual(String name) throws IOException {
-        Path file = Path.of("../docs", name);
-        return new Page(file, Files.readAllLines(file));
+        return Page.of("library/docs/" + name);
     }
 
     private static List<String> components(Class<?> record) {

@@ -44,7 +44,6 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -58,12 +57,9 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 
 /** One application as a client, as a node and in a test, by properties alone. */
-class ModesTest {
+class ModesTest extends StarterFixture {
     @TempDir
     static Path directory;
-
-    @RegisterExtension
-    final Applications applications = new Applications();
 
     static class Greetings {
         final BlockingQueue<String> received = new LinkedBlockingQueue<>();
@@ -78,14 +74,6 @@ class ModesTest {
         application.getBean(QueueProvider.class).awaitReady(Duration.ofMinutes(1));
         application.getBean(QueueTemplate.class).send("greetings", "hello");
         assertThat(application.getBean(Greetings.class).received.take()).isEqualTo("hello");
-    }
-
-    private static ReadinessState readiness(ConfigurableApplicationContext application) {
-        return application.getBean(ApplicationAvailability.class).getReadinessState();
-    }
-
-    private static QueueHealth.Report health(ConfigurableApplicationContext application) {
-        return application.getBean(QueueHealth.class).check();
     }
 
     @Test
@@ -148,7 +136,7 @@ class ModesTest {
         String data = "raftqueue.directory=" + directory.resolve("alone");
         try (var first = applications.start(Greetings.class, data, "raftqueue.listener.enabled=false")) {
             first.getBean(QueueTemplate.class).send("greetings", "kept");
-            assertThat(first.getBean(QueueListeners.class).workers("greetings")).isEmpty();
+            assertThat(workers(first, "greetings")).isEmpty();
         }
         var second = applications.start(Greetings.class, data, "raftqueue.servers=");
         assertThat(second.getBean(Greetings.class).received.take()).isEqualTo("kept");
@@ -156,7 +144,7 @@ class ModesTest {
 
     /** Adds the first lines of the manual's example, whose certificates are in the test's directory. */
     private String[] withBundleOfTheManual(int lines, String... properties) throws IOException {
-        Stream<String> bundle = ManualExamplesTest.properties("../docs/spring-boot.md", "ssl-bundle").stream()
+        Stream<String> bundle = ManualExamplesTest.properties("library/docs/spring-boot.md", "ssl-bundle").stream()
                 .limit(lines)
                 .map(line -> line.replace("file:certs", "file:" + directory));
         return Stream.concat(bundle, Stream.of(properties)).toArray(String[]::new);
@@ -168,7 +156,7 @@ class ModesTest {
         String members = "node01=localhost:%d,node02=localhost:%d".formatted(FreePorts.one(), FreePorts.one());
         var authority = new TestAuthority("shop");
         authority.member("node01").writeTo(directory.resolve("node01.pem"));
-        TestAuthority.write(directory.resolve("ca.pem"), TestAuthority.pem(authority.certificate));
+        authority.writeCertificate(directory.resolve("ca.pem"));
         var application = applications.start(
                 Greetings.class,
                 withBundleOfTheManual(
@@ -177,7 +165,7 @@ class ModesTest {
                         "raftqueue.members=" + members,
                         "raftqueue.directory=" + directory.resolve("node01")));
         await().until(() -> readiness(application) == ReadinessState.REFUSING_TRAFFIC);
-        assertThat(health(application).status()).isEqualTo(QueueHealth.Status.OUT_OF_SERVICE);
+        assertThat(report(application).status()).isEqualTo(QueueHealth.Status.OUT_OF_SERVICE);
 
         try (RaftNode other = RaftNode.builder()
                 .id("node02")
@@ -195,7 +183,7 @@ class ModesTest {
     @Tag("gate")
     void aClientStartsBeforeItsClusterAndAppliesSettingsBeforeItListens() throws Exception {
         String address = "localhost:" + FreePorts.one();
-        RaftNode node = applications.closeLater(RaftNode.temporary());
+        RaftNode node = temporaryNode();
         node.queue("greetings", PayloadCodec.string()).configure(settings -> settings.maxMessages(7));
         var application = applications.start(
                 Greetings.class,
@@ -209,8 +197,7 @@ class ModesTest {
                 "raftqueue.queues[Orders.EU].max-deliveries=3");
         assertThat(application.getBean(QueueProvider.class)).isInstanceOf(RaftQueueClient.class);
         await().until(() -> readiness(application) == ReadinessState.REFUSING_TRAFFIC);
-        assertThat(application.getBean(QueueListeners.class).workers("greetings"))
-                .isEmpty();
+        assertThat(workers(application, "greetings")).isEmpty();
 
         try (var http = HttpAdapter.builder(node).address(address).start()) {
             assertRoundTrip(application);
@@ -236,9 +223,7 @@ class ModesTest {
                 .map(each -> "raftqueue.queues." + each.getKey() + "."
                         + each.getKey().replaceAll("[A-Z]", "-$0").toLowerCase(Locale.ROOT) + "=" + each.getValue());
         QueueProvider provider = applications
-                .start(
-                        StarterOnly.class,
-                        Stream.concat(Stream.of(TEMPORARY), properties).toArray(String[]::new))
+                .start(Stream.concat(Stream.of(TEMPORARY), properties).toArray(String[]::new))
                 .getBean(QueueProvider.class);
         samples.forEach((name, value) -> await().untilAsserted(() ->
                 assertThat(provider.queue(name, PayloadCodec.raw()).settings()).containsEntry(name, value)));
@@ -246,7 +231,7 @@ class ModesTest {
 
     @Test
     void settingsReachAQueueThatWasWrittenBeforeChangeSettings() {
-        RaftNode real = applications.closeLater(RaftNode.temporary());
+        RaftNode real = temporaryNode();
         RaftQueue<String> orders = real.queue("orders", PayloadCodec.string());
         Object old = Proxies.of(
                 RaftQueue.class,
@@ -265,9 +250,9 @@ class ModesTest {
         String token = "rq_" + "a".repeat(43);
         var authority = new TestAuthority("shop");
         Path pem = authority.issue("localhost").writeTo(directory.resolve("server.pem"));
-        TestAuthority.write(directory.resolve("ca.pem"), TestAuthority.pem(authority.certificate));
+        authority.writeCertificate(directory.resolve("ca.pem"));
         int port = FreePorts.one();
-        applications.closeLater(HttpAdapter.builder(applications.closeLater(RaftNode.temporary()))
+        applications.closeLater(HttpAdapter.builder(temporaryNode())
                 .address("localhost:" + port)
                 .tls(Tls.pem(pem))
                 .access(Files.writeString(
@@ -281,8 +266,8 @@ class ModesTest {
                         "raftqueue.token=" + token,
                         "raftqueue.queues.greetings.lease=5m"));
         assertRoundTrip(application);
-        await().untilAsserted(() -> assertThat(health(application).details()).containsKey("refusedSettings"));
-        assertThat(health(application).status()).isEqualTo(QueueHealth.Status.DOWN);
+        await().untilAsserted(() -> assertThat(report(application).details()).containsKey("refusedSettings"));
+        assertThat(report(application).status()).isEqualTo(QueueHealth.Status.DOWN);
         assertThat(readiness(application)).isEqualTo(ReadinessState.ACCEPTING_TRAFFIC);
         assertThat(application.getBean(RaftQueueProperties.class).toString()).doesNotContain(token);
     }
@@ -290,7 +275,7 @@ class ModesTest {
     @Test
     @Tag("slow")
     void aQueueBeyondTheLimitOfTheClusterIsReportedAndHoldsUpNoOther() throws Exception {
-        RaftNode node = applications.closeLater(RaftNode.temporary());
+        RaftNode node = temporaryNode();
         IntStream.range(0, 10_000)
                 .mapToObj(n -> node.queue(n == 0 ? "greetings" : "q" + n, PayloadCodec.string())
                         .sendAsync("hello"))
@@ -298,7 +283,7 @@ class ModesTest {
                 .forEach(CompletableFuture::join);
         var application = applications.startOn(
                 node, Greetings.class, "raftqueue.queues.extra.lease=5m", "raftqueue.queues.greetings.lease=5m");
-        await().until(() -> health(application).details().containsKey("refusedSettings"));
+        await().until(() -> report(application).details().containsKey("refusedSettings"));
         assertThat(application.getBean(Greetings.class).received.take()).isEqualTo("hello");
     }
 
@@ -306,8 +291,7 @@ class ModesTest {
     @Tag("slow")
     void aQueueAtItsShareOfTheHeapIsNamedInTheHealthDetails(@TempDir Path data) {
         var application = applications.start(Greetings.class, "raftqueue.directory=" + data, "raftqueue.max-heap=16MB");
-        RaftQueue<String> reminders =
-                application.getBean(QueueProvider.class).queue("reminders", PayloadCodec.string());
+        RaftQueue<String> reminders = queueOf(application, "reminders");
         QueueHealth health = application.getBean(QueueHealth.class);
 
         var report = new AtomicReference<QueueHealth.Report>();
@@ -334,7 +318,7 @@ class ModesTest {
     @ParameterizedTest
     @ValueSource(classes = {RaftNode.class, QueueProvider.class})
     void theHealthOfAWrappedNodeNamesItsRefusals(Class<?> type) {
-        RaftNode node = applications.closeLater(RaftNode.temporary());
+        RaftNode node = temporaryNode();
         RaftQueue<String> mails = node.queue("mails", PayloadCodec.string());
         mails.changeSettings(Map.of("tenantMaxMessages", "1"));
         mails.send("mail", SendOptions.none().tenant("acme"));
@@ -351,28 +335,24 @@ class ModesTest {
     void environmentVariablesOfKubernetesAndTheCommandLineAreIgnored() {
         var variables = new SystemEnvironmentPropertySource(
                 "systemEnvironment",
-                Map.of(
-                        "RAFTQUEUE_TEMPORARY", "true",
-                        "RAFTQUEUE_QUEUES_ORDERS_MAXDELIVERIES", "3",
-                        "RAFTQUEUE_PORT", "tcp://localhost:3000",
-                        "RAFTQUEUE_SERVICE_HOST", "localhost",
-                        "RAFTQUEUE_SERVER", "localhost:3000"));
+                Map.ofEntries(
+                        Map.entry("RAFTQUEUE_TEMPORARY", "true"),
+                        Map.entry("RAFTQUEUE_QUEUES_ORDERS_MAXDELIVERIES", "3"),
+                        Map.entry("RAFTQUEUE_PORT", "tcp://localhost:3000"),
+                        Map.entry("RAFTQUEUE_SERVICE_HOST", "localhost"),
+                        Map.entry("RAFTQUEUE_SERVER", "localhost:3000")));
         var application = applications.start(
                 List.of(StarterOnly.class),
                 beans -> beans.getEnvironment().getPropertySources().replace(variables.getName(), variables));
-        assertThat(application
-                        .getBean(RaftQueueProperties.class)
-                        .queues()
-                        .get("orders")
-                        .maxDeliveries())
-                .isEqualTo(3);
-        RaftQueue<String> orders = application.getBean(QueueProvider.class).queue("orders", PayloadCodec.string());
+        var queues = application.getBean(RaftQueueProperties.class).queues();
+        assertThat(queues.get("orders").maxDeliveries()).isEqualTo(3);
+        RaftQueue<String> orders = queueOf(application, "orders");
         await().untilAsserted(() -> assertThat(orders.settings()).containsEntry("maxDeliveries", "3"));
     }
 
     @Test
     void aFailedNodeBreaksLivenessAndTheApplicationsOwnRefusalIsKept() throws Exception {
-        RaftNode real = applications.closeLater(RaftNode.temporary());
+        RaftNode real = temporaryNode();
         var status = new AtomicReference<>(status(List.of(), false));
         RaftNode node = Proxies.of(
                 RaftNode.class,
@@ -386,7 +366,7 @@ class ModesTest {
 
         status.set(status(List.of("the disk is broken"), true));
         await().until(() -> availability.getLivenessState() == LivenessState.BROKEN);
-        assertThat(health(application).status()).isEqualTo(QueueHealth.Status.DOWN);
+        assertThat(report(application).status()).isEqualTo(QueueHealth.Status.DOWN);
         assertThat(availability.getLastChangeEvent(ReadinessState.class).getSource())
                 .isSameAs(application);
     }

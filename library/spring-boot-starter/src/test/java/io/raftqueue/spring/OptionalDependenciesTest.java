@@ -7,6 +7,7 @@ import io.raftqueue.simulation.ChildJvm;
 import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -53,17 +54,15 @@ class OptionalDependenciesTest {
                         .find())
                 .collect(Collectors.joining(File.pathSeparator));
         Path log = directory.resolve("log");
-        Process process = new ProcessBuilder(
-                        ChildJvm.JAVA,
-                        ChildJvm.QUICK_JIT,
-                        "-Djava.io.tmpdir=" + directory,
-                        "-cp",
-                        classPath,
-                        Consumer.class.getName(),
-                        "--" + Applications.TEMPORARY)
-                .redirectErrorStream(true)
-                .redirectOutput(log.toFile())
-                .start();
+        List<String> command = List.of(
+                ChildJvm.JAVA,
+                ChildJvm.QUICK_JIT,
+                "-Djava.io.tmpdir=" + directory,
+                "-cp",
+                classPath,
+                Consumer.class.getName(),
+                "--" + Applications.TEMPORARY);
+        Process process = ServerProcess.launch(command, log);
         try {
             await().until(() -> !process.isAlive() || Files.readString(log).contains("handled after main returned"));
             process.destroy();

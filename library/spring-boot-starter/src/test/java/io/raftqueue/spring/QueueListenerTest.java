@@ -2,7 +2,6 @@ package io.raftqueue.spring;
 
 import static io.raftqueue.spring.Applications.TEMPORARY;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
@@ -14,9 +13,7 @@ import io.raftqueue.SendOptions;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.spring.Applications.StarterOnly;
-import io.raftqueue.spring.internal.support.SetupException;
 import java.io.IOException;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
@@ -33,7 +30,6 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.stream.Stream;
 import kotlin.coroutines.Continuation;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -45,10 +41,7 @@ import org.springframework.scheduling.annotation.Async;
 
 /** What a listener may look like, and what it receives. */
 @SuppressWarnings({"UnusedMethod", "UnusedVariable"}) // the starter finds listeners by reflection
-class QueueListenerTest {
-    @RegisterExtension
-    final Applications applications = new Applications();
-
+class QueueListenerTest extends StarterFixture {
     record Order(String id, int cents) {}
 
     abstract static class Inherited<T> {
@@ -113,7 +106,7 @@ class QueueListenerTest {
         queues.send("orders", order);
         assertThat(received.take()).isEqualTo(order);
         await().until(() -> node.queueStats("orders").acked() == 1);
-        assertThat(application.getBean(QueueListeners.class).workers("orders"))
+        assertThat(workers(application, "orders"))
                 .extracting(Worker::concurrency)
                 .containsExactly(3);
         assertThat(options).hasSize(6).allMatch(each -> each.drain().equals(Duration.ofSeconds(7)));
@@ -136,8 +129,7 @@ class QueueListenerTest {
                 .singleElement()
                 .satisfies(dead -> assertThat(dead.error()).isEqualTo("java.io.IOException: the partner is down")));
 
-        await().until(() ->
-                !application.getBean(QueueListeners.class).workers("batches").isEmpty());
+        await().until(() -> !workers(application, "batches").isEmpty());
         node.queue("batches", PayloadCodec.string())
                 .sendAll(List.of("{\"id\":\"A-1\",\"cents\":990}", "poison", "{\"id\":\"A-2\",\"cents\":5}"));
         assertThat(received.take()).isEqualTo(List.of(order, new Order("A-2", 5)));
@@ -171,8 +163,8 @@ class QueueListenerTest {
     void lazyAndScopedBeansListen() throws Exception {
         var application =
                 applications.start(LazyBeans.class, TEMPORARY, "shop.queue=a", "spring.main.lazy-initialization=true");
-        assertThat(application.getBean(QueueListeners.class).workers("a")).hasSize(1);
-        assertThat(application.getBean(QueueListeners.class).workers("scoped")).hasSize(1);
+        assertThat(workers(application, "a")).hasSize(1);
+        assertThat(workers(application, "scoped")).hasSize(1);
         application.getBean(QueueTemplate.class).send("scoped", "hello");
         assertThat(Scoped.RECEIVED.take()).isEqualTo("hello");
     }
@@ -270,12 +262,7 @@ class QueueListenerTest {
     @ParameterizedTest(name = "{0}")
     @MethodSource("mistakes")
     void aMistakeIsRefusedAtStartupByName(String message, Object bean) {
-        assertThatThrownBy(() -> applications.start(
-                        List.of(StarterOnly.class),
-                        beans -> beans.getBeanFactory().registerSingleton("shipping", bean),
-                        "raftqueue.servers=localhost:" + FreePorts.one()))
-                .isInstanceOf(SetupException.class)
-                .hasMessageContainingAll(".ship of bean 'shipping'", message);
+        assertRefusedAtStartup("shipping", bean, ".ship of bean 'shipping'", message);
     }
 
     static class Pipelined {
@@ -291,9 +278,7 @@ class QueueListenerTest {
     void aPipelinedListenerGetsSeveralMessagesOfAGroup() throws Exception {
         var application = applications.start(Pipelined.class, TEMPORARY);
 
-        application
-                .getBean(RaftNode.class)
-                .queue("orders", PayloadCodec.string())
+        queueOf(application, "orders")
                 .sendAll(List.of("a", "b", "c"), payload -> SendOptions.none().group("g"));
 
         assertThat(application.getBean(Pipelined.class).received.take()).containsExactly("a", "b", "c");
@@ -329,9 +314,7 @@ class QueueListenerTest {
         Map<String, Integer> expected = Map.of("omitted", batchSize, "written", 1, "composed", 1);
 
         for (String queue : expected.keySet()) {
-            application
-                    .getBean(RaftNode.class)
-                    .queue(queue, PayloadCodec.string())
+            queueOf(application, queue)
                     .sendAll(
                             List.of("a", "b", "c"),
                             payload -> SendOptions.none().group("g"));
@@ -354,7 +337,7 @@ class QueueListenerTest {
     @ParameterizedTest
     @CsvSource({"account, 1", "account, 2", ", 1", ", 2"})
     void aBatchLeavesOutTheRunBehindAnUndecodableMessage(String group, int threads) {
-        RaftNode node = applications.closeLater(RaftNode.temporary());
+        RaftNode node = temporaryNode();
         var queue = node.queue("events", PayloadCodec.string());
         queue.configure(settings -> settings.retryDelay(Duration.ZERO).maxDeliveries(4));
         queue.sendAll(

@@ -38,13 +38,12 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.springframework.jdbc.core.JdbcTemplate;
 
 /** An application written for the starter of a release keeps its code, its properties, its outbox and its jobs. */
-public class ReleasedStarterTest {
+public class ReleasedStarterTest extends StarterFixture {
     private static final Path RECORDED = Path.of("../src/test/resources/released");
 
     /** The release sent the ticks up to 09:00:25 and, after an outage, those of the minute before 10:00:25. It ran one. */
@@ -53,9 +52,6 @@ public class ReleasedStarterTest {
 
     @TempDir
     private Path directory;
-
-    @RegisterExtension
-    final Applications applications = new Applications();
 
     public static List<String> recorded(String release, String name) throws IOException {
         return Files.readAllLines(RECORDED.resolve(release + "-" + name));
@@ -191,7 +187,7 @@ public class ReleasedStarterTest {
     @ReleasesSince("2b81866c")
     @Tag("gate")
     void aRunningInstanceTakesOverFromTheNotesOfTheRelease(String release) throws IOException {
-        RaftNode node = applications.closeLater(RaftNode.temporary());
+        RaftNode node = temporaryNode();
         StarterRecorder.startSubscriber(applications, node, "type=paid", "5m");
         RaftQueue<String> orders = node.queue("orders", PayloadCodec.string());
         RaftQueue<String> billing = node.queue("billing", PayloadCodec.string());
@@ -207,7 +203,7 @@ public class ReleasedStarterTest {
                     .send(note[1], SendOptions.none().name(note[0]).timeToLive(Duration.ofMinutes(20)));
         }
 
-        await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> {
+        await().untilAsserted(() -> {
             assertThat(orders.subscriptions().get(0).subscription().filter()).containsExactly("type=paid");
             assertThat(billing.settings()).containsEntry("lease", "5m");
         });

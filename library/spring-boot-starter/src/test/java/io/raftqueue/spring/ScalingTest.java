@@ -10,6 +10,7 @@ import io.raftqueue.internal.model.spi.InternalNode;
 import io.raftqueue.pages.Page;
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.Proxies;
+import io.raftqueue.spring.Applications.StarterOnly;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -25,11 +26,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.springframework.boot.availability.ApplicationAvailability;
 import org.springframework.boot.availability.ApplicationAvailabilityBean;
 import org.springframework.boot.availability.AvailabilityChangeEvent;
 import org.springframework.boot.availability.ReadinessState;
@@ -41,14 +40,11 @@ import org.springframework.context.event.ContextClosedEvent;
 @Tag("slow")
 @Timeout(300)
 @EnabledOnOs(OS.LINUX) // other systems have only one loopback address
-class ScalingTest {
+class ScalingTest extends StarterFixture {
     private static final Duration TIMEOUT = Duration.ofSeconds(45);
 
     @TempDir
     Path directory;
-
-    @RegisterExtension
-    final Applications applications = new Applications();
 
     private final int port = FreePorts.one();
 
@@ -75,9 +71,8 @@ class ScalingTest {
 
     private static void awaitReady(ConfigurableApplicationContext application) {
         await().atMost(TIMEOUT).untilAsserted(() -> {
-            assertThat(application.getBean(QueueHealth.class).check().status()).isEqualTo(QueueHealth.Status.UP);
-            assertThat(application.getBean(ApplicationAvailability.class).getReadinessState())
-                    .isEqualTo(ReadinessState.ACCEPTING_TRAFFIC);
+            assertThat(report(application).status()).isEqualTo(QueueHealth.Status.UP);
+            assertThat(readiness(application)).isEqualTo(ReadinessState.ACCEPTING_TRAFFIC);
         });
     }
 
@@ -93,7 +88,7 @@ class ScalingTest {
     @Test
     void anUnlistedPodWaitsForTheListedOnesAndThenStandsBy() throws Exception {
         var standby = start(0, 3);
-        assertThat(standby.getBean(QueueHealth.class).check().status()).isEqualTo(QueueHealth.Status.OUT_OF_SERVICE);
+        assertThat(report(standby).status()).isEqualTo(QueueHealth.Status.OUT_OF_SERVICE);
         start(0, 4).close(); // scaled down before it was ever ready
 
         List<ConfigurableApplicationContext> listed = new ArrayList<>();
@@ -121,7 +116,7 @@ class ScalingTest {
     void aPodOutsideTheClusterIsNotReadyEvenForAMoment() {
         List<ReadinessState> probed = new CopyOnWriteArrayList<>();
         applications.start(
-                List.of(Applications.StarterOnly.class),
+                List.of(StarterOnly.class),
                 context -> context.addApplicationListener(event -> {
                     if (event instanceof ApplicationReadyEvent) {
                         // Only this listener gets the event, as if the monitor's turn had not come yet.
@@ -162,11 +157,9 @@ class ScalingTest {
                         method.getName().equals("status") ? ready : method.invoke(outside, arguments));
 
         var application = applications.start(
-                List.of(Applications.StarterOnly.class),
-                context -> context.registerBean(RaftNode.class, () -> wrapper));
+                List.of(StarterOnly.class), context -> context.registerBean(RaftNode.class, () -> wrapper));
 
-        assertThat(application.getBean(ApplicationAvailability.class).getReadinessState())
-                .isEqualTo(ReadinessState.ACCEPTING_TRAFFIC);
+        assertThat(readiness(application)).isEqualTo(ReadinessState.ACCEPTING_TRAFFIC);
     }
 
     /** A node whose bean has no destroy method outlives the context. */
@@ -188,7 +181,7 @@ class ScalingTest {
             return method.invoke(node, arguments);
         });
         var application = applications.start(
-                List.of(Applications.StarterOnly.class),
+                List.of(StarterOnly.class),
                 context -> context.registerBean(
                         RaftNode.class, () -> observed, bean -> bean.setDestroyMethodName(destroyMethod)));
 

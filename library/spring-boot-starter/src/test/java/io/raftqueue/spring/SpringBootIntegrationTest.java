@@ -7,28 +7,22 @@ import static org.awaitility.Awaitility.await;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.tracing.Span;
 import io.micrometer.tracing.Tracer;
-import io.raftqueue.RaftNode;
 import io.raftqueue.SendOptions;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.simulation.Proxies;
-import io.raftqueue.spring.Applications.Everything;
 import io.raftqueue.spring.Applications.StarterOnly;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.SpringBootVersion;
-import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** The starter among all of Spring Boot's auto-configuration: its mapper, DataSource, health, metrics and tracing. */
-class SpringBootIntegrationTest {
-    @RegisterExtension
-    final Applications applications = new Applications();
-
+class SpringBootIntegrationTest extends StarterFixture {
     record Payment(String orderId, Instant paidAt) {}
 
     record Received(Payment payment, String traceId) {}
@@ -53,19 +47,13 @@ class SpringBootIntegrationTest {
 
     @Test
     void needsNoGlue() throws Exception {
-        var application = applications.start(
-                List.of(Payments.class, Everything.class),
-                beans -> {},
-                TEMPORARY,
-                "spring.jackson.property-naming-strategy=SNAKE_CASE");
+        var application = applications.startEverything(
+                Payments.class, TEMPORARY, "spring.jackson.property-naming-strategy=SNAKE_CASE");
         QueueTemplate queues = application.getBean(QueueTemplate.class);
         var payment = new Payment("A-1", Instant.parse("2026-01-02T03:04:05Z"));
 
         queues.send("archive", payment);
-        assertThat(application
-                        .getBean(RaftNode.class)
-                        .queue("archive", PayloadCodec.string())
-                        .poll())
+        assertThat(queueOf(application, "archive").poll())
                 .contains("\"order_id\":\"A-1\"", "\"paid_at\":\"2026-01-02T03:04:05Z\"");
 
         Tracer tracer = application.getBean(Tracer.class);
@@ -105,17 +93,6 @@ class SpringBootIntegrationTest {
         assertThat(health(application)).startsWith("UP").contains("node01 Leader");
     }
 
-    /** By reflection, because the types differ between the versions. */
-    private static String health(ConfigurableApplicationContext application) throws Exception {
-        Object indicator = application.getBean("raftQueueHealthIndicator");
-        return indicator
-                .getClass()
-                .getInterfaces()[0]
-                .getMethod("health")
-                .invoke(indicator)
-                .toString();
-    }
-
     @Test
     void beansBackOff() {
         PayloadCodecFactory codecs =
@@ -139,11 +116,8 @@ class SpringBootIntegrationTest {
         assertThat(application.getBeansOfType(String.class)).hasSize(3);
 
         var template = Proxies.of(QueueTemplate.class, (proxy, method, arguments) -> null);
-        var other = applications.start(
-                List.of(StarterOnly.class),
-                beans -> beans.getBeanFactory().registerSingleton("own", template),
-                TEMPORARY,
-                "management.health.raftqueue.enabled=false");
+        var other =
+                applications.startWith(Map.of("own", template), TEMPORARY, "management.health.raftqueue.enabled=false");
         assertThat(other.getBeanNamesForType(QueueTemplate.class)).containsExactly("own");
         assertThat(other.containsBean("raftQueueHealthIndicator")).isFalse();
     }

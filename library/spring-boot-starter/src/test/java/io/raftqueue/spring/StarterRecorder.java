@@ -12,7 +12,7 @@ import io.raftqueue.SendOptions;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.released.PublicApi;
 import io.raftqueue.simulation.FreePorts;
-import io.raftqueue.spring.Applications.StarterOnly;
+import io.raftqueue.simulation.TestFiles;
 import io.raftqueue.spring.internal.outbox.MySqlServer;
 import io.raftqueue.spring.internal.outbox.MySqlServer.Product;
 import io.raftqueue.spring.internal.schedule.JobTimer;
@@ -30,7 +30,6 @@ import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.UUID;
-import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
 import javax.sql.DataSource;
@@ -94,14 +93,8 @@ final class StarterRecorder {
     /** The node is a bean because the starter gives its own temporary node a temporary outbox table. */
     static ApplicationContext start(Applications applications, DataSource database, String property) {
         RaftNode node = applications.closeLater(RaftNode.temporary());
-        return applications.start(
-                List.of(StarterOnly.class),
-                context -> {
-                    context.getBeanFactory().registerSingleton("node", node);
-                    context.getBeanFactory().registerSingleton("dataSource", database);
-                    context.getBeanFactory().registerSingleton("manager", new JdbcTransactionManager(database));
-                },
-                property);
+        var manager = new JdbcTransactionManager(database);
+        return applications.startWith(Map.of("node", node, "dataSource", database, "manager", manager), property);
     }
 
     private static List<String> h2Outbox(Applications applications) {
@@ -137,9 +130,8 @@ final class StarterRecorder {
         QueueTemplate template = context.getBean(QueueTemplate.class);
 
         transactions.executeWithoutResult(status -> template.sendOnCommit("small", "too large"));
-        await().atMost(Duration.ofMinutes(1))
-                .until(() -> !jdbc.queryForList("SELECT seq FROM raftqueue_outbox WHERE error IS NOT NULL")
-                        .isEmpty());
+        await().until(() -> !jdbc.queryForList("SELECT seq FROM raftqueue_outbox WHERE error IS NOT NULL")
+                .isEmpty());
         ((Lifecycle) context.getBean(Outbox.class)).stop();
 
         SendOptions none = SendOptions.none();
@@ -227,9 +219,8 @@ final class StarterRecorder {
             }
             node.queue(JOB, JobTimer.TICKS).lease().ack();
         }
-        try (var out = new ZipOutputStream(Files.newOutputStream(zip));
-                Stream<Path> files = Files.list(directory)) {
-            for (Path file : files.sorted().toList()) {
+        try (var out = new ZipOutputStream(Files.newOutputStream(zip))) {
+            for (Path file : TestFiles.list(directory)) {
                 out.putNextEntry(new ZipEntry(file.getFileName().toString()));
                 Files.copy(file, out);
             }

@@ -14,6 +14,7 @@ import io.raftqueue.Subscription;
 import io.raftqueue.SubscriptionStatus;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.http.Loopback;
 import io.raftqueue.internal.base.access.Token;
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.spring.Applications.StarterOnly;
@@ -31,12 +32,10 @@ import java.util.stream.IntStream;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.boot.ApplicationArguments;
 import org.springframework.boot.ApplicationRunner;
-import org.springframework.boot.availability.ApplicationAvailability;
 import org.springframework.boot.availability.ApplicationAvailabilityBean;
 import org.springframework.boot.availability.AvailabilityChangeEvent;
 import org.springframework.boot.availability.ReadinessState;
@@ -45,14 +44,8 @@ import org.springframework.context.annotation.AnnotationConfigApplicationContext
 
 /** When a listener's queue subscribes to its topic, and what happens if it cannot. */
 @SuppressWarnings({"UnusedMethod", "UnusedVariable"}) // the starter finds listeners by reflection
-class TopicListenerTest {
-    @RegisterExtension
-    final Applications applications = new Applications();
-
-    @RegisterExtension
-    final Warnings warnings = new Warnings();
-
-    private final RaftNode node = applications.closeLater(RaftNode.temporary());
+class TopicListenerTest extends StarterFixture {
+    private final RaftNode node = temporaryNode();
     private final RaftQueue<String> orders = node.queue("orders", PayloadCodec.string());
 
     static class Billing {
@@ -71,22 +64,10 @@ class TopicListenerTest {
         return applications.startOn(node, bean, properties);
     }
 
-    private ConfigurableApplicationContext startBeforeTheCluster(String address) {
-        return applications.start(
-                List.of(Billing.class, StarterOnly.class),
-                beans -> warnings.collect(),
-                "raftqueue.servers=" + address,
-                "raftqueue.timeout=1s");
-    }
-
     private List<Subscription> subscriptions() {
         return orders.subscriptions().stream()
                 .map(SubscriptionStatus::subscription)
                 .toList();
-    }
-
-    private static QueueHealth.Report health(ConfigurableApplicationContext application) {
-        return application.getBean(QueueHealth.class).check();
     }
 
     private void useOrdersAsAQueue() {
@@ -106,7 +87,7 @@ class TopicListenerTest {
         orders.send("paid", paid);
 
         assertThat(application.getBean(Billing.class).received.take()).isEqualTo("paid");
-        assertThat(health(application).details()).doesNotContainKeys("pendingSubscriptions", "refusedSubscriptions");
+        assertThat(report(application).details()).doesNotContainKeys("pendingSubscriptions", "refusedSubscriptions");
     }
 
     @Test
@@ -208,8 +189,7 @@ class TopicListenerTest {
                 directory.resolve("access"),
                 "reader sha256:" + Token.hash(reader) + " receive\nsubscriber sha256:" + Token.hash(subscriber)
                         + " send,receive orders,billing\n");
-        HttpAdapter http = applications.closeLater(
-                HttpAdapter.builder(node).address("127.0.0.1:0").access(access).start());
+        HttpAdapter http = applications.closeLater(Loopback.serve(node, access));
         String servers = "raftqueue.servers=" + http.address();
 
         assertThatThrownBy(() -> applications.start(Billing.class, servers, "raftqueue.token=" + reader))
@@ -219,13 +199,9 @@ class TopicListenerTest {
         applications.start(Billing.class, servers, "raftqueue.token=" + subscriber);
         assertThat(subscriptions()).hasSize(1);
 
+        warnings.lines.clear();
         applications
-                .start(
-                        List.of(Billing.class, StarterOnly.class),
-                        beans -> warnings.collect(),
-                        servers,
-                        "raftqueue.token=" + subscriber,
-                        "types=type=paid")
+                .start(Billing.class, servers, "raftqueue.token=" + subscriber, "types=type=paid")
                 .close();
         assertThat(subscriptions().get(0).filter()).contains("type=paid");
         assertThat(warnings.lines)
@@ -238,19 +214,19 @@ class TopicListenerTest {
     void aRefusalAfterTheStartupIsReportedAndRetried() throws Exception {
         useOrdersAsAQueue();
         String address = "localhost:" + FreePorts.one();
-        var application = startBeforeTheCluster(address);
-        assertThat(health(application).details())
+        var application = applications.start(Billing.class, "raftqueue.servers=" + address, "raftqueue.timeout=1s");
+        assertThat(report(application).details())
                 .containsEntry("pendingSubscriptions", List.of("queue billing to topic orders"));
 
         try (var http = HttpAdapter.builder(node).address(address).start()) {
-            await().untilAsserted(() -> assertThat(health(application).details().get("refusedSubscriptions"))
+            await().untilAsserted(() -> assertThat(report(application).details().get("refusedSubscriptions"))
                     .asString()
                     .contains("queue orders is in use"));
-            assertThat(health(application).status()).isEqualTo(QueueHealth.Status.DOWN);
+            assertThat(report(application).status()).isEqualTo(QueueHealth.Status.DOWN);
             assertThat(warnings.lines).anyMatch(line -> line.contains("Billing.bill was refused"));
 
             orders.convertToTopic(List.of(Subscription.of("shipping")));
-            await().until(() -> health(application).status() == QueueHealth.Status.UP);
+            await().until(() -> report(application).status() == QueueHealth.Status.UP);
             orders.send("A-1");
             assertThat(application.getBean(Billing.class).received.take()).isEqualTo("A-1");
             application.close();
@@ -264,15 +240,14 @@ class TopicListenerTest {
 
     @Test
     void theHealthDetailsNameATopicThatHasAListener() {
-        HttpAdapter http = applications.closeLater(
-                HttpAdapter.builder(node).address("127.0.0.1:0").start());
+        HttpAdapter http = serve(node);
         for (var application : List.of(
                 start(BillingAndLeftovers.class),
                 applications.start(BillingAndLeftovers.class, "raftqueue.servers=" + http.address()))) {
-            await().untilAsserted(() -> assertThat(health(application).details().get("listenersOnTopics"))
+            await().untilAsserted(() -> assertThat(report(application).details().get("listenersOnTopics"))
                     .asString()
                     .contains("[orders]", "a queue of its own"));
-            assertThat(health(application).status()).isEqualTo(QueueHealth.Status.UP);
+            assertThat(report(application).status()).isEqualTo(QueueHealth.Status.UP);
         }
     }
 
@@ -285,14 +260,12 @@ class TopicListenerTest {
                 Billing.class,
                 "raftqueue.readiness=true",
                 "raftqueue.timeout=50ms");
-        var availability = application.getBean(ApplicationAvailability.class);
         try {
-            await().until(() -> availability.getReadinessState() == ReadinessState.REFUSING_TRAFFIC);
+            await().until(() -> readiness(application) == ReadinessState.REFUSING_TRAFFIC);
         } finally {
             answer.complete(null);
         }
-
-        await().until(() -> availability.getReadinessState() == ReadinessState.ACCEPTING_TRAFFIC);
+        await().until(() -> readiness(application) == ReadinessState.ACCEPTING_TRAFFIC);
         assertThat(subscriptions()).hasSize(1);
     }
 
@@ -348,13 +321,13 @@ class TopicListenerTest {
         queues.send("billing", "direct");
         assertThat(received.take()).isEqualTo("direct");
         assertThatThrownBy(() -> queues.send("orders", "early")).isInstanceOf(NoLeaderException.class);
-        assertThat(application.getBean(QueueListeners.class).workers("orders"))
+        assertThat(workers(application, "orders"))
                 .as("a lease would put the topic in use")
                 .isEmpty();
         assertThat(application.getBean(QueueHealth.class).isSubscribing())
                 .as("the rollout must go on")
                 .isFalse();
-        assertThat(health(application))
+        assertThat(report(application))
                 .isEqualTo(new QueueHealth.Report(
                         QueueHealth.Status.UP,
                         Map.of("pendingSubscriptions", List.of("queue billing to topic orders"))));
@@ -362,8 +335,7 @@ class TopicListenerTest {
         upgraded.set(true);
         queues.send("orders", "A-1");
         assertThat(received.take()).isEqualTo("A-1");
-        await().until(() ->
-                application.getBean(QueueListeners.class).workers("orders").size() == 1);
+        await().until(() -> workers(application, "orders").size() == 1);
     }
 
     @Test
@@ -377,7 +349,7 @@ class TopicListenerTest {
                         .mapToObj(queue -> "raftqueue.queues.q" + queue + ".lease=5m")
                         .toArray(String[]::new));
 
-        await().atMost(Duration.ofMinutes(1)).until(() -> reads.size() > 200); // applying them takes the first 100
+        await().until(() -> reads.size() > 200); // applying them takes the first 100
 
         List<Long> times = List.copyOf(reads);
         assertThat(Duration.ofNanos(times.get(200) - times.get(100))).isGreaterThanOrEqualTo(Duration.ofSeconds(10));

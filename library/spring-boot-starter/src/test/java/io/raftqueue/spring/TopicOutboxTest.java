@@ -12,8 +12,6 @@ import io.raftqueue.Subscription;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.internal.model.command.Subscriber;
-import io.raftqueue.spring.Applications.StarterOnly;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -21,23 +19,16 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** {@code sendOnCommit} to a topic whose subscribers refuse messages. The publisher is a client. */
-class TopicOutboxTest {
+class TopicOutboxTest extends StarterFixture {
     private static final SendOptions ORDERED = SendOptions.none().group("customer");
 
-    @RegisterExtension
-    final Applications applications = new Applications();
-
-    @RegisterExtension
-    final Warnings warnings = new Warnings();
-
-    private final RaftNode node = applications.closeLater(RaftNode.temporary());
+    private final RaftNode node = temporaryNode();
     private final HikariDataSource dataSource = applications.closeLater(new HikariDataSource());
     private ConfigurableApplicationContext publisher;
     private QueueTemplate queues;
@@ -46,14 +37,9 @@ class TopicOutboxTest {
     void start() {
         queue("orders").convertToTopic(List.of(Subscription.of("billing"), Subscription.of("email")));
         dataSource.setJdbcUrl("jdbc:h2:mem:" + UUID.randomUUID());
-        HttpAdapter http = applications.closeLater(
-                HttpAdapter.builder(node).address("127.0.0.1:0").start());
-        publisher = applications.start(
-                List.of(StarterOnly.class),
-                beans -> {
-                    warnings.collect();
-                    beans.getBeanFactory().registerSingleton("dataSource", dataSource);
-                },
+        HttpAdapter http = serve(node);
+        publisher = applications.startWith(
+                Map.of("dataSource", dataSource),
                 "raftqueue.servers=" + http.address(),
                 "raftqueue.outbox.poll-interval=200ms",
                 "raftqueue.outbox.batch-size=1000");
@@ -162,10 +148,9 @@ class TopicOutboxTest {
     @Test
     @Tag("slow")
     void theLargestBatchReachesTheMostSubscribers() {
-        List<Subscription> all = new ArrayList<>();
-        for (int i = 0; i < Subscriber.MAX_SUBSCRIBERS; i++) {
-            all.add(Subscription.of("service" + i));
-        }
+        List<Subscription> all = IntStream.range(0, Subscriber.MAX_SUBSCRIBERS)
+                .mapToObj(i -> Subscription.of("service" + i))
+                .toList();
         queue("events").convertToTopic(all);
 
         commit(() -> IntStream.range(0, 1_001).forEach(i -> queues.sendOnCommit("events", "event " + i)));

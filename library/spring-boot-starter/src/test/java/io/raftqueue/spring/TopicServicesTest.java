@@ -10,8 +10,6 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.SendOptions;
 import io.raftqueue.SubscriptionStatus;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.http.HttpAdapter;
-import io.raftqueue.spring.Applications.Everything;
 import io.raftqueue.testing.TestCluster;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,7 +17,6 @@ import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.annotation.Autowired;
@@ -28,13 +25,7 @@ import org.springframework.transaction.annotation.Transactional;
 
 /** Three services subscribe with one annotation each, and a fourth publishes through its outbox, as clients of a cluster. */
 @Tag("slow")
-class TopicServicesTest {
-    @RegisterExtension
-    final Applications applications = new Applications();
-
-    @RegisterExtension
-    final Warnings warnings = new Warnings();
-
+class TopicServicesTest extends StarterFixture {
     private final List<String> servers = new ArrayList<>();
 
     record Order(String id) {}
@@ -97,8 +88,7 @@ class TopicServicesTest {
         properties.add("raftqueue.servers=" + String.join(",", servers));
         properties.add("raftqueue.timeout=1m");
         properties.add("spring.datasource.url=jdbc:h2:mem:" + UUID.randomUUID());
-        return applications.start(
-                List.of(service, Everything.class), beans -> warnings.collect(), properties.toArray(String[]::new));
+        return applications.startEverything(service, properties.toArray(String[]::new));
     }
 
     private Shop startShop() {
@@ -114,11 +104,7 @@ class TopicServicesTest {
     void everyServiceGetsItsEventsInThePublishersTrace(boolean publisherFirst) throws Exception {
         TestCluster cluster = applications.closeLater(TestCluster.start(3));
         for (int node = 1; node <= 3; node++) {
-            servers.add(applications
-                    .closeLater(HttpAdapter.builder(cluster.node(node))
-                            .address("127.0.0.1:0")
-                            .start())
-                    .address());
+            servers.add(serve(cluster.node(node)).address());
         }
         RaftQueue<String> orders = cluster.node(1).queue("orders", PayloadCodec.string());
         Shop shop = publisherFirst ? startShop() : null;

@@ -1,6 +1,5 @@
 package io.raftqueue.spring;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -20,11 +19,8 @@ import io.raftqueue.SendOptions;
 import io.raftqueue.Tracing;
 import io.raftqueue.Worker;
 import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.http.RawHttp;
 import io.raftqueue.spring.Applications.Everything;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -33,7 +29,6 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.annotation.Autowired;
@@ -41,12 +36,9 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** One trace covers an HTTP request, its listener, that listener's logged failure, and its sends by every API. */
-class TracingTest {
+class TracingTest extends StarterFixture {
     private static final String TRACE = "0af7651916cd43dd8448eb211c80319c";
     private static final String RETRY_AT_ONCE = "raftqueue.queues.orders.retry-delay=0s";
-
-    @RegisterExtension
-    final Applications applications = new Applications();
 
     /** The logging context of each failure that a worker has logged. */
     private final BlockingQueue<Map<String, String>> failures = new LinkedBlockingQueue<>();
@@ -88,8 +80,7 @@ class TracingTest {
     }
 
     private ConfigurableApplicationContext start(String mode) {
-        var application =
-                applications.start(List.of(Shipping.class, Everything.class), beans -> {}, mode, RETRY_AT_ONCE);
+        var application = applications.startEverything(Shipping.class, mode, RETRY_AT_ONCE);
         var appender = new AppenderBase<ILoggingEvent>() {
             @Override
             protected void append(ILoggingEvent event) {
@@ -103,15 +94,6 @@ class TracingTest {
         return application;
     }
 
-    private HttpAdapter serve(RaftNode node) {
-        return applications.closeLater(
-                HttpAdapter.builder(node).address("127.0.0.1:0").start());
-    }
-
-    private static String url(HttpAdapter http) {
-        return "http://" + http.address();
-    }
-
     @Test
     void onANode() throws Exception {
         var application = start(Applications.TEMPORARY);
@@ -121,8 +103,8 @@ class TracingTest {
     @Test
     @Tag("slow")
     void onAClient() throws Exception {
-        HttpAdapter http = serve(applications.closeLater(RaftNode.temporary()));
-        assertOneTrace(start("raftqueue.servers=" + url(http)), http);
+        HttpAdapter http = serve(temporaryNode());
+        assertOneTrace(start("raftqueue.servers=" + http.address()), http);
     }
 
     private void assertOneTrace(ConfigurableApplicationContext application, HttpAdapter http) throws Exception {
@@ -131,14 +113,8 @@ class TracingTest {
         RaftQueue<String> mails = queues.queue("mails", String.class);
         RaftQueue<String> archive = queues.queue("archive", String.class);
 
-        HttpRequest request = HttpRequest.newBuilder(URI.create(url(http) + "/queues/orders/messages"))
-                .header("traceparent", "00-" + TRACE + "-b7ad6b7169203331-01")
-                .POST(HttpRequest.BodyPublishers.ofString("A-1", UTF_8))
-                .build();
-        assertThat(HttpClient.newHttpClient()
-                        .send(request, HttpResponse.BodyHandlers.discarding())
-                        .statusCode())
-                .isEqualTo(201);
+        String trace = "traceparent: 00-" + TRACE + "-b7ad6b7169203331-01";
+        RawHttp.assertStatus(201, RawHttp.once(http.address(), "POST /queues/orders/messages", "A-1", trace));
 
         TraceContext failed = spans.take();
         assertThat(List.of(failed, spans.take()))
@@ -179,9 +155,7 @@ class TracingTest {
                 .tracing(new Tracing(headers -> headers.put("baggage", "own=1"), headers -> () -> {}))
                 .start());
         RaftQueue<String> mails = applications
-                .start(
-                        List.of(Everything.class),
-                        beans -> beans.getBeanFactory().registerSingleton("node", node))
+                .start(List.of(Everything.class), Applications.singletons(Map.of("node", node)))
                 .getBean(QueueTemplate.class)
                 .queue("mails", String.class);
         mails.send("mail");

@@ -22,12 +22,12 @@ import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
@@ -38,14 +38,13 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** A checkpoint is never ahead of what the job's transactions have committed. */
-class TransactionalProgressTest {
-    private static final Applications SHARED = new Applications();
+class TransactionalProgressTest extends StarterFixture {
     private static final int ROWS = 200;
 
     private static QueueTemplate queues;
 
-    @RegisterExtension
-    final Applications applications = new Applications();
+    @AutoClose
+    private static ConfigurableApplicationContext shared;
 
     private final TransactionTemplate transaction = onNewDatabase();
     private RaftQueue<String> jobs;
@@ -53,12 +52,8 @@ class TransactionalProgressTest {
 
     @BeforeAll
     static void start() {
-        queues = SHARED.start(Applications.TEMPORARY).getBean(QueueTemplate.class);
-    }
-
-    @AfterAll
-    static void stop() throws Exception {
-        SHARED.afterEach(null);
+        shared = new Applications().start(Applications.TEMPORARY);
+        queues = shared.getBean(QueueTemplate.class);
     }
 
     @BeforeEach
@@ -128,9 +123,7 @@ class TransactionalProgressTest {
 
     @Test
     void aSavepointTakesItsProgressBack() throws InterruptedException {
-        commit(transaction, () -> {
-            rollBack(with(PROPAGATION_NESTED), () -> job.progress(1));
-        });
+        commit(transaction, () -> rollBack(with(PROPAGATION_NESTED), () -> job.progress(1)));
         assertThat(nextCheckpoint()).isNull();
 
         commit(transaction, () -> {
@@ -273,15 +266,11 @@ class TransactionalProgressTest {
         database.setJdbcUrl(url);
         var jdbc = new JdbcTemplate(database);
         jdbc.execute("CREATE TABLE prices (file VARCHAR, line INT, PRIMARY KEY (file, line))");
+        WorkerOptionsCustomizer quick = (queue, options) -> options.backoff(Backoff.steps(Duration.ofMillis(1)));
+        var beans = Map.of("database", database, "manager", new JdbcTransactionManager(database), "quick", quick);
         var application = applications.start(
                 List.of(Import.class, StarterOnly.class),
-                beans -> {
-                    beans.getBeanFactory().registerSingleton("database", database);
-                    beans.getBeanFactory().registerSingleton("manager", new JdbcTransactionManager(database));
-                    WorkerOptionsCustomizer quick =
-                            (queue, options) -> options.backoff(Backoff.steps(Duration.ofMillis(1)));
-                    beans.getBeanFactory().registerSingleton("quick", quick);
-                },
+                Applications.singletons(beans),
                 Applications.TEMPORARY,
                 "raftqueue.outbox.enabled=false");
 
@@ -290,8 +279,7 @@ class TransactionalProgressTest {
             imports.changeSettings(Map.of("keepOutcomes", "1h"));
             long id = imports.send(name);
 
-            await().atMost(Duration.ofMinutes(1))
-                    .until(() -> !imports.outcome(id).isPending());
+            await().until(() -> !imports.outcome(id).isPending());
 
             assertThat(imports.outcome(id).state()).isEqualTo(MessageOutcome.State.DONE);
             assertThat(jdbc.queryForObject("SELECT COUNT(*) FROM prices WHERE file = ?", Integer.class, name))

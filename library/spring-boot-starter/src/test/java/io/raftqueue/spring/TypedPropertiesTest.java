@@ -7,11 +7,13 @@ import static org.awaitility.Awaitility.await;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.simulation.FreePorts;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -19,15 +21,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.context.ConfigurableApplicationContext;
 
 /** The usual ways to type a property work, or are refused for their real cause. */
-class TypedPropertiesTest {
+class TypedPropertiesTest extends StarterFixture {
     @TempDir
     Path directory;
 
     @TempDir
     Path otherDirectory;
-
-    @RegisterExtension
-    final Applications applications = new Applications();
 
     private ConfigurableApplicationContext start(String... properties) {
         return applications.start(Stream.concat(Stream.of("id=a", "directory=" + directory), Stream.of(properties))
@@ -98,5 +97,14 @@ class TypedPropertiesTest {
                 .until(() -> node.status().notReady().toString().contains("join that cluster"));
         assertThat(node.status().notReady().toString())
                 .contains("correct raftqueue.members, or join that cluster with raftqueue.join=" + other);
+    }
+
+    /** A file that cannot be examined is not absent. A link to itself fails every lookup. */
+    @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "links need a privilege")
+    void nodeDoesNotStartInAnotherDirectory() throws Exception {
+        Files.createSymbolicLink(directory.resolve("LOCK"), directory.resolve("LOCK"));
+        assertThatThrownBy(() -> PathProperties.resolve("raftqueue.directory", "data", directory))
+                .hasMessageContaining("cannot tell whether");
     }
 }

@@ -3,6 +3,7 @@ package io.raftqueue.spring.lifecycle;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.raftqueue.simulation.SmallDisk;
+import io.raftqueue.simulation.TestFiles;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -10,7 +11,6 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.FileSystemUtils;
 
@@ -78,9 +78,7 @@ final class Disk implements AutoCloseable {
     }
 
     private List<Path> files() throws IOException {
-        try (Stream<Path> files = Files.list(directory)) {
-            return files.filter(Files::isRegularFile).toList();
-        }
+        return TestFiles.list(directory).stream().filter(Files::isRegularFile).toList();
     }
 
     private static String read(Path file) throws IOException {

@@ -8,14 +8,14 @@ import io.raftqueue.QueueProvider;
 import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
-import io.raftqueue.RaftQueueClient;
 import io.raftqueue.Subscription;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.http.Loopback;
 import io.raftqueue.internal.base.access.Token;
 import io.raftqueue.internal.model.settings.QueueSetting;
-import io.raftqueue.spring.Applications;
 import io.raftqueue.spring.ReleasedStarterTest;
+import io.raftqueue.spring.StarterFixture;
 import io.raftqueue.testing.TestClock;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -30,7 +30,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -38,7 +37,7 @@ import org.springframework.context.event.ContextRefreshedEvent;
 import org.springframework.context.support.GenericApplicationContext;
 
 /** Values go back only when the last running instance that declares them stops. The tests make the comparisons, and move the clock. */
-class HandoverTest {
+class HandoverTest extends StarterFixture {
     private record Version(String filter, String lease) {}
 
     private static final Version BLUE = new Version("type=paid", "5m");
@@ -46,10 +45,7 @@ class HandoverTest {
     private static final Version REFUNDING = new Version("type=paid,refunded", "5m");
     private static final Duration CLAIM_TIME = Duration.ofSeconds(16);
 
-    @RegisterExtension
-    final Applications applications = new Applications();
-
-    private final RaftNode node = applications.closeLater(RaftNode.temporary());
+    private final RaftNode node = temporaryNode();
     private final List<QueueConfigurer> running = new ArrayList<>();
     private QueueProvider provider = node;
 
@@ -144,12 +140,8 @@ class HandoverTest {
         Path access = Files.write(
                 directory.resolve("access"),
                 List.of(entry + " admin billing", entry + " receive orders", entry + " send billing.handover"));
-        HttpAdapter http = applications.closeLater(
-                HttpAdapter.builder(node).address("127.0.0.1:0").access(access).start());
-        provider = applications.closeLater(RaftQueueClient.builder()
-                .to("http://" + http.address())
-                .token(token)
-                .open());
+        HttpAdapter http = applications.closeLater(Loopback.serve(node, access));
+        provider = applications.closeLater(Loopback.connect(http, token));
 
         aScaleDownChangesNothingUntilTheLastSiblingStops();
     }
@@ -277,7 +269,7 @@ class HandoverTest {
         failing.onStartFailed();
 
         var closed = CompletableFuture.runAsync(failing::destroy);
-        await().atMost(Duration.ofMinutes(1)).until(() -> {
+        await().until(() -> {
             assertApplied(GREEN);
             sibling.compare();
             return closed.isDone();

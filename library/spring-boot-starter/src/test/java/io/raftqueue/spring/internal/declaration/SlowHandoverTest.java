@@ -10,7 +10,7 @@ import io.raftqueue.Subscription;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.simulation.FaultProxy;
-import io.raftqueue.spring.Applications;
+import io.raftqueue.spring.StarterFixture;
 import io.raftqueue.testing.TestClock;
 import java.time.Duration;
 import java.util.List;
@@ -20,23 +20,18 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.springframework.context.event.ContextRefreshedEvent;
 import org.springframework.context.support.GenericApplicationContext;
 
 /** The handover of an application that has many listeners, and reaches its cluster over a slow link. */
 @Tag("slow")
-class SlowHandoverTest {
+class SlowHandoverTest extends StarterFixture {
     private static final int LISTENERS = 20;
     private static final String OLD_FILTER = "type=paid,refunded";
     private static final String NEW_FILTER = "type=paid,shipped";
 
-    @RegisterExtension
-    final Applications applications = new Applications();
-
-    private final RaftNode node = applications.closeLater(RaftNode.temporary());
-    private final HttpAdapter http = applications.closeLater(
-            HttpAdapter.builder(node).address("127.0.0.1:0").start());
+    private final RaftNode node = temporaryNode();
+    private final HttpAdapter http = serve(node);
     private final FaultProxy link = applications.closeLater(new FaultProxy(http.address()));
     private final RaftQueueClient client = applications.closeLater(
             RaftQueueClient.builder().to("http://" + link.address()).open());
@@ -73,18 +68,22 @@ class SlowHandoverTest {
                 .toList();
     }
 
+    private void assertFiltersGoBack(QueueConfigurer canary, QueueConfigurer old) {
+        canary.destroy();
+        client.close();
+        TestClock.of(node).advance(Duration.ofMinutes(1));
+        old.compare();
+
+        assertThat(filters()).containsOnly(OLD_FILTER);
+    }
+
     @Test
     void everyFilterGoesBack() {
         QueueConfigurer old = startIdle(node, OLD_FILTER);
         QueueConfigurer canary = startIdle(client, NEW_FILTER);
         link.delay(Duration.ofMillis(60));
 
-        canary.destroy();
-        client.close();
-
-        TestClock.of(node).advance(Duration.ofMinutes(1));
-        old.compare();
-        assertThat(filters()).containsOnly(OLD_FILTER);
+        assertFiltersGoBack(canary, old);
     }
 
     @Test
@@ -96,14 +95,9 @@ class SlowHandoverTest {
             requests.incrementAndGet();
             return FaultProxy.Fault.NONE;
         });
-        await("the periodic comparison").atMost(Duration.ofMinutes(1)).until(() -> requests.get() > 3);
+        await("the periodic comparison").until(() -> requests.get() > 3);
 
-        canary.destroy();
-        client.close();
-
-        TestClock.of(node).advance(Duration.ofMinutes(1));
-        old.compare();
-        assertThat(filters()).containsOnly(OLD_FILTER);
+        assertFiltersGoBack(canary, old);
     }
 
     /** A sibling on the same link needs as long as the stopping instance to get to its last note. */

@@ -9,6 +9,7 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.spring.Applications;
 import io.raftqueue.spring.QueueListener;
 import io.raftqueue.spring.QueueTemplate;
+import io.raftqueue.spring.StarterFixture;
 import io.vavr.control.Try;
 import java.io.IOException;
 import java.util.List;
@@ -16,16 +17,12 @@ import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import kotlin.ResultKt;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Uses the real classes of Kotlin and Vavr. Java can create a {@code Result} only by reflection. */
 @SuppressWarnings("UnusedMethod") // the starter finds listeners by reflection
-class ReturnValuesTest {
-    @RegisterExtension
-    final Applications applications = new Applications();
-
+class ReturnValuesTest extends StarterFixture {
     record Command(String name) implements Callable<String> {
         @Override
         public String call() {

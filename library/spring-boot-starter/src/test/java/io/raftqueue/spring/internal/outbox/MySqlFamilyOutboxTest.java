@@ -7,7 +7,6 @@ import static org.awaitility.Awaitility.await;
 import io.raftqueue.Message;
 import io.raftqueue.MessageTooLargeException;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.spring.Applications.StarterOnly;
 import io.raftqueue.spring.QueueTemplate;
 import io.raftqueue.spring.ReleasedStarterTest;
 import io.raftqueue.spring.internal.outbox.MySqlServer.Product;
@@ -19,7 +18,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -38,6 +37,8 @@ abstract class MySqlFamilyOutboxTest extends ServerOutboxTest {
 
     private final Product product;
     private final Product driver;
+
+    @AutoClose
     private MySqlServer server;
 
     MySqlFamilyOutboxTest(Product product, Product driver) {
@@ -48,13 +49,6 @@ abstract class MySqlFamilyOutboxTest extends ServerOutboxTest {
     @BeforeAll
     void startDatabase() throws Exception {
         server = new MySqlServer(product);
-    }
-
-    @AfterAll
-    void stopDatabase() throws Exception {
-        if (server != null) {
-            server.close();
-        }
     }
 
     /** With the defaults of an old installation, which the outbox must not inherit. */
@@ -127,7 +121,7 @@ abstract class MySqlFamilyOutboxTest extends ServerOutboxTest {
 
     /** Starts an application whose outbox has a problem that these words describe. */
     private ConfigurableApplicationContext startUnusable(List<String> words, String... properties) {
-        var application = instance(List.of(StarterOnly.class), properties);
+        var application = instance(properties);
         QueueTemplate queues = application.getBean(QueueTemplate.class);
         assertThat(warnings()).contains(words);
         assertThat(health(application)).startsWith("UP").contains(words);
@@ -200,7 +194,7 @@ abstract class MySqlFamilyOutboxTest extends ServerOutboxTest {
     private QueueTemplate startWhileTheTableIsLocked() throws SQLException {
         dataSource.setConnectionInitSql(limitLockWaits());
         try (Connection migration = lockedTable()) {
-            var application = instance(List.of(StarterOnly.class));
+            var application = instance();
             application.getBean(JdbcOutbox.class).stop();
             return application.getBean(QueueTemplate.class);
         }
@@ -263,8 +257,7 @@ abstract class MySqlFamilyOutboxTest extends ServerOutboxTest {
         dataSource.setMaximumPoolSize(1);
         QueueTemplate queues = start();
         commit(() -> List.of("a", "b", "c").forEach(text -> queues.sendOnCommit("orders", text)));
-        awaitRelayed();
-        assertThat(payloads("orders")).containsExactly("a", "b", "c");
+        assertRelayed("a", "b", "c");
         assertThat(jdbc.queryForObject("SELECT @@sql_safe_updates", Integer.class))
                 .isEqualTo(1);
     }

@@ -12,9 +12,10 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.simulation.ChildJvm;
 import io.raftqueue.simulation.FreePorts;
+import io.raftqueue.simulation.SystemCommand;
 import io.raftqueue.spring.Applications;
-import io.raftqueue.spring.Applications.StarterOnly;
 import io.raftqueue.spring.QueueTemplate;
+import io.raftqueue.spring.StarterFixture;
 import io.raftqueue.spring.internal.outbox.MySqlServer.Product;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -24,11 +25,12 @@ import java.sql.DriverManager;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -43,15 +45,12 @@ import org.springframework.transaction.support.TransactionTemplate;
 /** Three processes with both drivers take orders on one database, while they and the database are killed or frozen. */
 @Tag("campaign")
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
-class MySqlOutboxCrashTest {
+class MySqlOutboxCrashTest extends StarterFixture {
     private static final Duration PATIENCE = Duration.ofMinutes(3); // allows for a busy machine
 
     /** Stops the relay of one user after it has sent rows and before it deletes them, while the test holds the lock. */
     private static final String HOLD_A_RELAY = "CREATE TRIGGER hold BEFORE DELETE ON raftqueue_outbox FOR EACH ROW"
             + " DO IF(USER() LIKE 'held@%', GET_LOCK('hold', 600) + RELEASE_LOCK('hold'), 0)";
-
-    @RegisterExtension
-    final Applications applications = new Applications();
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     Path directory;
@@ -72,12 +71,8 @@ class MySqlOutboxCrashTest {
             dataSource.setMaximumPoolSize(3);
             var manager = new JdbcTransactionManager(dataSource);
             QueueTemplate queues = new Applications()
-                    .start(
-                            List.of(StarterOnly.class),
-                            context -> {
-                                context.getBeanFactory().registerSingleton("dataSource", dataSource);
-                                context.getBeanFactory().registerSingleton("manager", manager);
-                            },
+                    .startWith(
+                            Map.of("dataSource", dataSource, "manager", manager),
                             "raftqueue.servers=" + arguments[2],
                             "raftqueue.timeout=5s")
                     .getBean(QueueTemplate.class);
@@ -134,24 +129,21 @@ class MySqlOutboxCrashTest {
             process.destroyForcibly().onExit().join();
         }
 
-        void signal(String name) throws IOException, InterruptedException {
-            assertThat(new ProcessBuilder("kill", "-" + name, String.valueOf(process.pid()))
-                            .start()
-                            .waitFor())
-                    .isZero();
+        void signal(String name) throws IOException {
+            SystemCommand.run("kill", "-" + name, String.valueOf(process.pid()));
         }
     }
 
     @ParameterizedTest
     @EnumSource(Product.class)
-    void everyCommittedOrderBecomesOneMessageInOrder(Product product) throws Exception {
+    void everyCommittedOrderBecomesOneMessageInOrder(Product product) throws Throwable {
         server = applications.closeLater(new MySqlServer(product));
         jdbc = server.admin();
         jdbc.batchUpdate(
                 "CREATE TABLE orders (customer VARCHAR(20), number INT, PRIMARY KEY (customer, number))",
                 "CREATE USER held@'127.0.0.1'",
                 "GRANT ALL ON test.* TO held@'127.0.0.1'");
-        RaftNode node = applications.closeLater(RaftNode.temporary());
+        RaftNode node = temporaryNode();
         applications.closeLater(HttpAdapter.builder(node).address(address).start());
         RaftQueue<String> queue = node.queue("orders", PayloadCodec.string());
         queue.configure(settings -> settings.deduplicationWindow(Duration.ofHours(1)));
@@ -169,16 +161,10 @@ class MySqlOutboxCrashTest {
             instance.start();
             instance.awaitOrders();
         }
-        betweenSendAndDelete(() -> {
-            held.kill();
-            return null;
-        });
+        betweenSendAndDelete(() -> held.kill());
         held.start();
         held.awaitOrders();
-        betweenSendAndDelete(() -> {
-            held.signal("STOP");
-            return null;
-        });
+        betweenSendAndDelete(() -> held.signal("STOP"));
         held.signal("CONT");
         held.awaitOrders();
         server.kill();
@@ -205,14 +191,14 @@ class MySqlOutboxCrashTest {
     }
 
     /** Strikes while the held relay has sent rows and still locks them, and waits until others have taken them over. */
-    private void betweenSendAndDelete(Callable<Void> fault) throws Exception {
+    private void betweenSendAndDelete(Executable fault) throws Throwable {
         long newest;
         try (Connection connection = DriverManager.getConnection(server.url(Product.MARIADB, "test"))) {
             new JdbcTemplate(new SingleConnectionDataSource(connection, true)).execute("DO GET_LOCK('hold', 600)");
             // Not by user: during a trigger, the list can show its definer.
             eventually(() -> count("information_schema.processlist WHERE state = 'User lock'") > 0);
             newest = jdbc.queryForObject("SELECT MAX(seq) FROM raftqueue_outbox", Long.class);
-            fault.call();
+            fault.execute();
         }
         eventually(() -> count("raftqueue_outbox WHERE seq <= " + newest) == 0);
     }

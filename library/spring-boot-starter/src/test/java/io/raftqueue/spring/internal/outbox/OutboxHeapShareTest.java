@@ -1,5 +1,6 @@
 package io.raftqueue.spring.internal.outbox;
 
+import static io.raftqueue.spring.internal.outbox.OutboxTest.PAYLOAD;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -9,9 +10,9 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.SendOptions;
-import io.raftqueue.codec.EncodedPayload;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.http.Loopback;
 import io.raftqueue.spring.internal.declaration.QueueConfigurer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -26,7 +27,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class OutboxHeapShareTest {
     private static final SendOptions LARGE = SendOptions.none().tenant("large");
-    private static final EncodedPayload PAYLOAD = new EncodedPayload(new byte[] {'x'}, "text/plain");
 
     /** Through a client, which gets the cause from the server. */
     @Test
@@ -36,8 +36,7 @@ class OutboxHeapShareTest {
                         .standalone()
                         .maxHeapBytes(16 << 20)
                         .start();
-                HttpAdapter http =
-                        HttpAdapter.builder(node).address("127.0.0.1:0").start();
+                HttpAdapter http = Loopback.serve(node);
                 RaftQueueClient client =
                         RaftQueueClient.builder().to(http.address()).open();
                 var dataSource = new HikariDataSource()) {
@@ -60,8 +59,7 @@ class OutboxHeapShareTest {
 
             relay.start();
             try {
-                await().atMost(Duration.ofMinutes(1))
-                        .until(() -> orders.tenants(9).size() == 2);
+                await().until(() -> orders.tenants(9).size() == 2);
             } finally {
                 relay.stop();
             }

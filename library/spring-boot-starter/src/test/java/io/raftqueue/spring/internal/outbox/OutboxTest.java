@@ -25,14 +25,15 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.Proxies;
+import io.raftqueue.simulation.Threads;
 import io.raftqueue.spring.Applications;
 import io.raftqueue.spring.Applications.StarterOnly;
 import io.raftqueue.spring.QueueListener;
 import io.raftqueue.spring.QueueTemplate;
 import io.raftqueue.spring.ReleasedStarterTest;
+import io.raftqueue.spring.StarterFixture;
 import io.raftqueue.spring.internal.declaration.QueueConfigurer;
 import java.io.IOException;
-import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
@@ -44,13 +45,12 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -61,7 +61,6 @@ import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.slf4j.LoggerFactory;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.beans.factory.annotation.Autowired;
@@ -85,15 +84,11 @@ import org.springframework.transaction.support.SimpleTransactionStatus;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
-import org.springframework.util.ReflectionUtils;
 
 /** {@code sendOnCommit} on H2. The subclasses of {@link ServerOutboxTest} run the same on real servers. */
-class OutboxTest {
+class OutboxTest extends StarterFixture {
     static final SendOptions NONE = SendOptions.none();
     static final EncodedPayload PAYLOAD = new EncodedPayload(new byte[] {'x'}, "text/plain");
-
-    @RegisterExtension
-    final Applications applications = new Applications();
 
     RaftNode node;
     HikariDataSource dataSource;
@@ -125,7 +120,7 @@ class OutboxTest {
 
     @BeforeEach
     void connect() {
-        node = applications.closeLater(RaftNode.temporary());
+        node = temporaryNode();
         dataSource = applications.closeLater(new HikariDataSource());
         dataSource.setJdbcUrl(emptyDatabase());
         jdbc = new JdbcTemplate(dataSource);
@@ -165,14 +160,6 @@ class OutboxTest {
         return log.list.stream().map(ILoggingEvent::getFormattedMessage).collect(Collectors.joining("\n"));
     }
 
-    /** Returns the status and the details. The indicator's interface differs between Spring Boot 3 and 4. */
-    static String health(ConfigurableApplicationContext application) {
-        Object indicator = application.getBean("raftQueueHealthIndicator");
-        Method health = ReflectionUtils.findMethod(indicator.getClass(), "health");
-        ReflectionUtils.makeAccessible(health);
-        return String.valueOf(ReflectionUtils.invokeMethod(health, indicator));
-    }
-
     /** Locks rows as a relay does: by their key, because MySQL would lock all that a search passes. */
     Connection hold(String condition) throws SQLException {
         Connection connection = dataSource.getConnection();
@@ -195,8 +182,12 @@ class OutboxTest {
         return table;
     }
 
+    ConfigurableApplicationContext instance(String... properties) {
+        return instance(List.of(StarterOnly.class), properties);
+    }
+
     QueueTemplate start(String... properties) {
-        return instance(List.of(StarterOnly.class), properties).getBean(QueueTemplate.class);
+        return instance(properties).getBean(QueueTemplate.class);
     }
 
     void commit(Runnable work) {
@@ -217,6 +208,12 @@ class OutboxTest {
 
     void awaitRelayed() {
         await().until(() -> rows("error IS NULL") == 0);
+    }
+
+    /** Waits for the relay, and checks the queue {@code orders}. */
+    void assertRelayed(String... payloads) {
+        awaitRelayed();
+        assertThat(payloads("orders")).containsExactly(payloads);
     }
 
     @Test
@@ -293,8 +290,7 @@ class OutboxTest {
     void aRowThatExceedsTheLimitOfItsQueueIsParked() {
         QueueTemplate queues = start("raftqueue.queues.orders.max-message-bytes=5B");
         commit(() -> List.of("1", "too large", "2").forEach(payload -> queues.sendOnCommit("orders", payload)));
-        awaitRelayed();
-        assertThat(payloads("orders")).containsExactly("1", "2");
+        assertRelayed("1", "2");
         assertThat(rows("error LIKE '%MessageTooLargeException%'")).isEqualTo(1);
     }
 
@@ -341,8 +337,7 @@ class OutboxTest {
                     .hasMessageContaining("another resource");
         }
         commit(() -> queues.sendOnCommit("orders", "kept"));
-        awaitRelayed();
-        assertThat(payloads("orders")).containsExactly("kept");
+        assertRelayed("kept");
     }
 
     @Test
@@ -351,10 +346,8 @@ class OutboxTest {
         QueueTemplate queues = start();
         assertThatThrownBy(() -> afterCommit(() -> queues.sendOnCommit("orders", "lost")))
                 .hasMessageContaining("BEFORE_COMMIT");
-        afterCommit(() -> propagation(TransactionDefinition.PROPAGATION_REQUIRES_NEW)
-                .executeWithoutResult(status -> queues.sendOnCommit("orders", "kept")));
-        awaitRelayed();
-        assertThat(payloads("orders")).containsExactly("kept");
+        afterCommit(() -> commitAnew(() -> queues.sendOnCommit("orders", "kept")));
+        assertRelayed("kept");
     }
 
     /** A listener of the phase AFTER_COMMIT or AFTER_ROLLBACK runs in {@code afterCompletion}. */
@@ -366,14 +359,10 @@ class OutboxTest {
             assertThat(afterCompletion(rollback, () -> commit(() -> queues.sendOnCommit("orders", "lost"))))
                     .isInstanceOf(IllegalTransactionStateException.class)
                     .hasMessageContaining("BEFORE_COMMIT");
-            assertThat(afterCompletion(
-                            rollback,
-                            () -> propagation(TransactionDefinition.PROPAGATION_REQUIRES_NEW)
-                                    .executeWithoutResult(status -> queues.sendOnCommit("orders", "kept"))))
+            assertThat(afterCompletion(rollback, () -> commitAnew(() -> queues.sendOnCommit("orders", "kept"))))
                     .isNull();
         }
-        awaitRelayed();
-        assertThat(payloads("orders")).containsExactly("kept", "kept");
+        assertRelayed("kept", "kept");
     }
 
     @Test
@@ -381,8 +370,7 @@ class OutboxTest {
         QueueTemplate queues = start();
         assertThat(afterCompletion(false, () -> commit(() -> queues.sendOnCommit("orders", "late"))))
                 .isNull();
-        awaitRelayed();
-        assertThat(payloads("orders")).containsExactly("late");
+        assertRelayed("late");
         assertThat(warnings()).contains("REQUIRES_NEW");
     }
 
@@ -420,8 +408,7 @@ class OutboxTest {
                 queues.sendOnCommit("orders", "outer");
             }));
         }
-        awaitRelayed();
-        assertThat(payloads("orders")).containsExactly("joined again", "outer", "joined again", "outer");
+        assertRelayed("joined again", "outer", "joined again", "outer");
     }
 
     /** Begins a transaction of each manager and ends them together, as Spring Data's ChainedTransactionManager does. */
@@ -466,8 +453,7 @@ class OutboxTest {
                 }))
                 .hasMessage("declined");
         inBoth.accept(() -> queues.sendOnCommit("orders", "committed"));
-        awaitRelayed();
-        assertThat(payloads("orders")).containsExactly("committed");
+        assertRelayed("committed");
     }
 
     /** Runs work as a {@code @Transactional} method of this manager does. */
@@ -491,10 +477,7 @@ class OutboxTest {
                                 method.getName().equals("getMetaData") ? oracle : method.invoke(real, arguments));
             }
         };
-        var application = applications.start(
-                List.of(StarterOnly.class),
-                context -> context.getBeanFactory().registerSingleton("dataSource", database),
-                Applications.TEMPORARY);
+        var application = applications.startWith(Map.of("dataSource", database), Applications.TEMPORARY);
         assertThatThrownBy(() -> application.getBean(QueueTemplate.class).sendOnCommit("orders", "order"))
                 .hasMessageContainingAll("Oracle", "Outbox bean");
         assertThat(health(application)).startsWith("UP").contains("Oracle");
@@ -521,13 +504,8 @@ class OutboxTest {
         routing.afterPropertiesSet();
         var lazy = new LazyConnectionDataSourceProxy(routing);
         transactions = new TransactionTemplate(new JdbcTransactionManager(lazy));
-        QueueTemplate queues = applications
-                .start(List.of(StarterOnly.class), context -> {
-                    context.getBeanFactory().registerSingleton("dataSource", lazy);
-                    context.getBeanFactory().registerSingleton("manager", transactions.getTransactionManager());
-                    context.getBeanFactory().registerSingleton("node", node);
-                })
-                .getBean(QueueTemplate.class);
+        var beans = Map.of("dataSource", lazy, "manager", transactions.getTransactionManager(), "node", node);
+        QueueTemplate queues = applications.startWith(beans).getBean(QueueTemplate.class);
 
         for (String same : List.of("main", "alias")) {
             route.set(same);
@@ -608,6 +586,10 @@ class OutboxTest {
         assertThat(payloads("orders")).containsExactlyInAnyOrder("inner", "inner", "outer");
     }
 
+    private void commitAnew(Runnable work) {
+        propagation(TransactionDefinition.PROPAGATION_REQUIRES_NEW).executeWithoutResult(status -> work.run());
+    }
+
     private TransactionTemplate propagation(int behavior) {
         var template = new TransactionTemplate(transactions.getTransactionManager());
         template.setPropagationBehavior(behavior);
@@ -625,10 +607,10 @@ class OutboxTest {
 
     @Test
     void aTemporaryNodeLeavesTheRowsOfOthersAndNoTable() {
-        var owner = instance(List.of(StarterOnly.class));
+        var owner = instance();
         owner.getBean(JdbcOutbox.class).stop();
         commit(() -> owner.getBean(QueueTemplate.class).sendOnCommit("orders", "real"));
-        try (var test = instance(List.of(StarterOnly.class), Applications.TEMPORARY)) {
+        try (var test = instance(Applications.TEMPORARY)) {
             QueueTemplate queues = test.getBean(QueueTemplate.class);
             commit(() -> queues.sendOnCommit("orders", "test"));
             assertThat(await().until(() -> queues.queue("orders", String.class).poll(), first -> first != null))
@@ -644,9 +626,7 @@ class OutboxTest {
         dataSource.setMaximumPoolSize(1);
         dataSource.setConnectionTimeout(Duration.ofHours(1).toMillis());
         var meters = new SimpleMeterRegistry();
-        instance(List.of(StarterOnly.class))
-                .getBean("raftQueueMetrics", MeterBinder.class)
-                .bindTo(meters);
+        instance().getBean("raftQueueMetrics", MeterBinder.class).bindTo(meters);
         var pending = meters.get("raftqueue.outbox.pending").gauge();
         try (Connection last = dataSource.getConnection()) {
             await().until(() -> Double.isNaN(pending.value()));
@@ -656,7 +636,7 @@ class OutboxTest {
 
     @Test
     void aRelayLooksPastFullBatchesThatOthersHold() throws SQLException {
-        var application = instance(List.of(StarterOnly.class), "raftqueue.outbox.batch-size=2");
+        var application = instance("raftqueue.outbox.batch-size=2");
         QueueTemplate queues = application.getBean(QueueTemplate.class);
         application.getBean(JdbcOutbox.class).stop();
         commit(() -> {
@@ -679,10 +659,7 @@ class OutboxTest {
     void rowsWaitWhileTheClusterIsUnreachable() {
         String address = "localhost:" + FreePorts.one();
         var application = instance(
-                List.of(StarterOnly.class),
-                "raftqueue.servers=" + address,
-                "raftqueue.timeout=200ms",
-                "raftqueue.queues.delayed.delay=1h");
+                "raftqueue.servers=" + address, "raftqueue.timeout=200ms", "raftqueue.queues.delayed.delay=1h");
         QueueTemplate queues = application.getBean(QueueTemplate.class);
         commit(() -> queues.sendOnCommit("orders", "first"));
         commit(() -> queues.sendOnCommit("delayed", "second"));
@@ -690,8 +667,7 @@ class OutboxTest {
         assertThat(rows("error IS NULL")).isEqualTo(2);
 
         try (var http = HttpAdapter.builder(node).address(address).start()) {
-            awaitRelayed();
-            assertThat(payloads("orders")).containsExactly("first");
+            assertRelayed("first");
             assertThat(node.queueStats("delayed").delayed()).isEqualTo(1);
             application.close();
         }
@@ -706,8 +682,7 @@ class OutboxTest {
                     .join();
             await().until(() -> payloads("orders").contains("fast"));
         });
-        awaitRelayed();
-        assertThat(payloads("orders")).containsExactly("fast", "slow");
+        assertRelayed("fast", "slow");
     }
 
     @Test
@@ -719,8 +694,7 @@ class OutboxTest {
             queues.sendOnCommit("orders", "refused", NONE.group("g").key("taken"));
             queues.sendOnCommit("orders", "2", NONE.group("g"));
         });
-        awaitRelayed();
-        assertThat(payloads("orders")).containsExactly("other content", "1", "2");
+        assertRelayed("other content", "1", "2");
         assertThat(jdbc.queryForObject("SELECT error FROM raftqueue_outbox", String.class))
                 .contains("KeyReusedException");
 
@@ -745,10 +719,7 @@ class OutboxTest {
     @Test
     void aRefusedTenantKeepsItsRowsInOrderAndHoldsUpNoOtherInAReleasedTable() throws Exception {
         createReleasedTable();
-        var application = instance(
-                List.of(StarterOnly.class),
-                "raftqueue.queues.orders.tenant-max-messages=2",
-                "raftqueue.outbox.batch-size=3");
+        var application = instance("raftqueue.queues.orders.tenant-max-messages=2", "raftqueue.outbox.batch-size=3");
         QueueTemplate queues = application.getBean(QueueTemplate.class);
         commit(() -> {
             for (int i = 0; i < 6; i++) {
@@ -786,13 +757,12 @@ class OutboxTest {
         await().until(() -> payloads("orders").contains("c0"));
         assertThat(payloads("orders")).containsExactly("a0", "a1", "c0");
         queue("orders").purge();
-        awaitRelayed();
-        assertThat(payloads("orders")).containsExactly("a2", "b0", "n0", "b1");
+        assertRelayed("a2", "b0", "n0", "b1");
     }
 
     @Test
     void aRowThatAnotherRelayHoldsBlocksTheRestOfItsTenant() throws SQLException {
-        var application = instance(List.of(StarterOnly.class), "raftqueue.outbox.batch-size=1");
+        var application = instance("raftqueue.outbox.batch-size=1");
         QueueTemplate queues = application.getBean(QueueTemplate.class);
         application.getBean(JdbcOutbox.class).stop();
         commit(() -> {
@@ -816,7 +786,7 @@ class OutboxTest {
     @Test
     void aReleasedTableWorksAndItsMissingIndexIsReportedWithTheRemedy() throws IOException {
         createReleasedTable();
-        try (var application = instance(List.of(StarterOnly.class), "raftqueue.queues.small.max-messages=1")) {
+        try (var application = instance("raftqueue.queues.small.max-messages=1")) {
             QueueTemplate queues = application.getBean(QueueTemplate.class);
             commit(() -> IntStream.range(0, 150).forEach(i -> queues.sendOnCommit("small", "m" + i)));
             commit(() -> queues.sendOnCommit("other", "passes"));
@@ -892,7 +862,7 @@ class OutboxTest {
 
     @Test
     void aRowThatAnotherRelayHoldsBlocksOnlyTheRestOfItsGroup() throws SQLException {
-        var application = instance(List.of(StarterOnly.class));
+        var application = instance();
         QueueTemplate queues = application.getBean(QueueTemplate.class);
         application.getBean(JdbcOutbox.class).stop();
         commit(() -> {
@@ -909,8 +879,7 @@ class OutboxTest {
             assertThat(payloads("orders")).containsExactly("a1", "b1", "b2");
             frozen.rollback();
         }
-        awaitRelayed();
-        assertThat(payloads("orders")).containsExactly("a1", "b1", "b2", "a2", "a3");
+        assertRelayed("a1", "b1", "b2", "a2", "a3");
     }
 
     @Test
@@ -948,20 +917,15 @@ class OutboxTest {
 
     private static void inParallel(IntConsumer task) throws Exception {
         var barrier = new CyclicBarrier(3);
-        var threads = Executors.newFixedThreadPool(3);
-        try {
-            List<Callable<Void>> tasks = IntStream.range(0, 3)
-                    .<Callable<Void>>mapToObj(number -> () -> {
-                        barrier.await();
-                        task.accept(number);
-                        return null;
-                    })
-                    .toList();
-            for (Future<Void> result : threads.invokeAll(tasks)) {
-                result.get();
-            }
-        } finally {
-            threads.shutdown();
+        List<FutureTask<Void>> results = IntStream.range(0, 3)
+                .mapToObj(number -> Threads.<Void>runOnNewThread(() -> {
+                    barrier.await();
+                    task.accept(number);
+                    return null;
+                }))
+                .toList();
+        for (Future<Void> result : results) {
+            result.get();
         }
     }
 
@@ -981,7 +945,7 @@ class OutboxTest {
 
     @Test
     void aShutdownRelaysWhatWasCommittedLast() {
-        var application = instance(List.of(StarterOnly.class), "raftqueue.outbox.poll-interval=1h");
+        var application = instance("raftqueue.outbox.poll-interval=1h");
         jdbc.update(
                 "INSERT INTO raftqueue_outbox (id, queue, content_type, payload, options) VALUES (?, ?, ?, ?, ?)",
                 "left-behind",

@@ -4,17 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.simulation.Postgres;
-import io.raftqueue.spring.Applications.StarterOnly;
 import io.raftqueue.spring.QueueTemplate;
 import io.raftqueue.spring.ReleasedStarterTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Locale;
 import java.util.Set;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -27,18 +25,12 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 /** The outbox tests on a real PostgreSQL. */
 @Tag("gate")
 class PostgresOutboxTest extends ServerOutboxTest {
+    @AutoClose
     private static Postgres postgres;
 
     @BeforeAll
     static void startDatabase() throws Exception {
         postgres = new Postgres();
-    }
-
-    @AfterAll
-    static void stopDatabase() throws Exception {
-        if (postgres != null) {
-            postgres.close();
-        }
     }
 
     @Override
@@ -101,7 +93,7 @@ class PostgresOutboxTest extends ServerOutboxTest {
         applications.closeLater(() -> admin().execute("ALTER DATABASE postgres RESET default_transaction_isolation"));
         dataSource.setJdbcUrl(
                 applications.closeLater(new PgBouncer(postgres, directory)).url());
-        try (var application = instance(List.of(StarterOnly.class), "raftqueue.outbox.poll-interval=1ms")) {
+        try (var application = instance("raftqueue.outbox.poll-interval=1ms")) {
             QueueTemplate queues = application.getBean(QueueTemplate.class);
             Set<String> seen = new HashSet<>();
             for (int i = 0; i < 100; i++) {
@@ -125,20 +117,17 @@ class PostgresOutboxTest extends ServerOutboxTest {
         dataSource.setJdbcUrl(postgres.url().replace("user=test", "user=shop"));
         String remedy = "GRANT SELECT, INSERT, UPDATE, DELETE ON raftqueue_outbox";
 
-        var application = instance(List.of(StarterOnly.class));
+        var application = instance();
         assertThat(warnings()).contains("permission denied", remedy);
         assertThat(health(application)).startsWith("UP").contains(remedy);
         QueueTemplate queues = application.getBean(QueueTemplate.class);
         commit(() -> queues.sendOnCommit("orders", "waits"));
         assertThat(health(application)).startsWith("DOWN").contains(remedy);
-        assertThat(health(instance(List.of(StarterOnly.class))))
-                .as("an instance that finds waiting rows")
-                .startsWith("DOWN");
+        assertThat(health(instance())).as("an instance that finds waiting rows").startsWith("DOWN");
         assertThat(payloads("orders")).isEmpty();
 
         admin().execute("GRANT " + privilege + " ON raftqueue_outbox TO shop");
-        awaitRelayed();
-        assertThat(payloads("orders")).containsExactly("waits");
+        assertRelayed("waits");
         await().untilAsserted(
                         () -> assertThat(health(application)).startsWith("UP").doesNotContain(remedy));
 

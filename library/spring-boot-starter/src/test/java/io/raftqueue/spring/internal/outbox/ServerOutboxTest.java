@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.SendOptions;
-import io.raftqueue.spring.Applications.StarterOnly;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -189,7 +188,7 @@ abstract class ServerOutboxTest extends OutboxTest {
     @Test
     void anIndexThatIsAddedToAReleasedTableIsUsedWithoutARestart() throws IOException {
         createReleasedTable();
-        instance(List.of(StarterOnly.class)).close();
+        instance().close();
         OutboxTable table = table(Duration.ofMinutes(1));
         table.inTransaction(() -> table.claim(10, Set.of("full")).isEmpty());
         jdbc.execute(advisedStatement());

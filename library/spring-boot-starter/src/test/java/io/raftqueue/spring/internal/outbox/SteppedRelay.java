@@ -6,6 +6,7 @@ import static org.springframework.test.util.ReflectionTestUtils.invokeMethod;
 import io.raftqueue.SendOptions;
 import io.raftqueue.codec.EncodedPayload;
 import io.raftqueue.simulation.Prerequisites;
+import io.raftqueue.simulation.TestFiles;
 import io.raftqueue.spring.internal.support.SetupException;
 import java.lang.invoke.MethodHandles;
 import java.nio.charset.StandardCharsets;
@@ -18,7 +19,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 import javax.sql.DataSource;
 import javax.tools.ToolProvider;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -89,14 +89,11 @@ final class SteppedRelay {
         }
         assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments.toArray(String[]::new)))
                 .isZero();
-        try (Stream<Path> files = Files.list(directory)) {
-            Comparator<Path> interfaceFirst =
-                    Comparator.comparing(file -> !file.endsWith("ReleasedOutboxDialect.class"));
-            for (Path file : files.filter(each -> each.toString().endsWith(".class"))
-                    .sorted(interfaceFirst)
-                    .toList()) {
-                MethodHandles.lookup().defineClass(Files.readAllBytes(file));
-            }
+        Comparator<Path> interfaceFirst = Comparator.comparing(file -> !file.endsWith("ReleasedOutboxDialect.class"));
+        for (Path file : TestFiles.list(directory, ".class").stream()
+                .sorted(interfaceFirst)
+                .toList()) {
+            MethodHandles.lookup().defineClass(Files.readAllBytes(file));
         }
         return Class.forName(SteppedRelay.class.getPackageName() + ".ReleasedOutboxTable");
     }

@@ -2,7 +2,6 @@ package io.raftqueue.spring.internal.schedule;
 
 import static io.raftqueue.spring.Applications.TEMPORARY;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
@@ -16,17 +15,14 @@ import io.raftqueue.SendOptions;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.Proxies;
-import io.raftqueue.spring.Applications;
+import io.raftqueue.simulation.Threads;
 import io.raftqueue.spring.Applications.StarterOnly;
 import io.raftqueue.spring.QueueListener;
-import io.raftqueue.spring.QueueListeners;
 import io.raftqueue.spring.QueueScheduled;
 import io.raftqueue.spring.QueueTemplate;
-import io.raftqueue.spring.Warnings;
+import io.raftqueue.spring.StarterFixture;
 import io.raftqueue.spring.WorkerOptionsCustomizer;
-import io.raftqueue.spring.internal.support.SetupException;
 import io.raftqueue.testing.TestClock;
 import java.time.Duration;
 import java.time.Instant;
@@ -41,7 +37,6 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -52,14 +47,15 @@ import org.springframework.context.ConfigurableApplicationContext;
 /** The annotation in an application, on a real node. */
 @Tag("gate")
 @SuppressWarnings({"UnusedMethod", "UnusedVariable"}) // the starter finds jobs by reflection
-class QueueScheduledTest {
+class QueueScheduledTest extends StarterFixture {
     private static final String EVERY_SECOND = "job.cron=* * * * * *";
 
-    @RegisterExtension
-    final Applications applications = new Applications();
+    private final RaftNode node = temporaryNode();
+    private final TestClock clock = TestClock.of(node);
 
-    @RegisterExtension
-    final Warnings warnings = new Warnings();
+    /** A daily schedule whose next tick is half a day away. */
+    private final String daily = "job.cron=0 0 "
+            + clock.instant().atZone(ZoneOffset.UTC).plusHours(12).getHour() + " * * *";
 
     static class Failing {
         final BlockingQueue<Instant> attempts = new LinkedBlockingQueue<>();
@@ -82,26 +78,20 @@ class QueueScheduledTest {
 
     @Test
     void aRunIsRetriedAndBecomesADeadLetterAndTheScheduleGoesOn() throws Exception {
-        var application =
-                applications.start(Failing.class, TEMPORARY, EVERY_SECOND, "raftqueue.queues.failing.max-deliveries=2");
+        var application = start(Failing.class, EVERY_SECOND, "raftqueue.queues.failing.max-deliveries=2");
         BlockingQueue<Instant> attempts = application.getBean(Failing.class).attempts;
         Instant first = attempts.take();
         assertThat(first).isBeforeOrEqualTo(Instant.now());
         assertThat(attempts.take()).isEqualTo(first);
         assertThat(attempts.take()).isEqualTo(first.plusSeconds(1));
-        assertThat(application
-                        .getBean(RaftNode.class)
-                        .queue("failing", PayloadCodec.string())
-                        .deadLetters()
-                        .browse(1))
+        assertThat(queueOf(application, "failing").deadLetters().browse(1))
                 .singleElement()
                 .satisfies(dead -> assertThat(dead.message().payload()).isEqualTo(first.toString()));
     }
 
     @Test
     void aJobSurvivesARestartOfItsContextAndEndsWithItsLastInstance() throws Exception {
-        RaftNode node = applications.closeLater(RaftNode.temporary());
-        var application = applications.startOn(node, Plain.class, EVERY_SECOND);
+        var application = start(Plain.class, EVERY_SECOND);
         Semaphore runs = application.getBean(Plain.class).runs;
         runs.acquire();
         application.stop();
@@ -110,8 +100,7 @@ class QueueScheduledTest {
         runs.acquire(2);
         application.close();
 
-        await().until(() -> Thread.getAllStackTraces().keySet().stream()
-                .noneMatch(thread -> thread.getName().equals("raftqueue-plain.timer")));
+        await().until(() -> Threads.named("raftqueue-plain.timer").isEmpty());
         assertThat(node.queue("plain.timer", PayloadCodec.string()).inspect(EnumSet.allOf(MessageState.class), 0, 10))
                 .extracting(status -> status.message().name())
                 .containsExactly("timer");
@@ -119,25 +108,19 @@ class QueueScheduledTest {
 
     @Test
     void anyMessageStartsAJobWithoutAParameter() throws Exception {
-        var application = applications.start(Plain.class, TEMPORARY, "job.cron=0 0 0 29 2 *");
+        var application = start(Plain.class, "job.cron=0 0 0 29 2 *");
         application.getBean(QueueTemplate.class).send("plain", "now");
         application.getBean(Plain.class).runs.acquire();
     }
 
     @Test
     void aDashDisablesAJob() {
-        var application = applications.start(Plain.class, TEMPORARY, "job.cron=-");
-        assertThat(application.getBean(QueueListeners.class).workers("plain")).isEmpty();
+        var application = start(Plain.class, "job.cron=-");
+        assertThat(workers(application, "plain")).isEmpty();
     }
 
-    private ConfigurableApplicationContext startOn(RaftNode node, Class<?> job, String... properties) {
-        return applications.start(
-                List.of(job, StarterOnly.class),
-                beans -> {
-                    beans.getBeanFactory().registerSingleton("node", node);
-                    warnings.collect();
-                },
-                properties);
+    private ConfigurableApplicationContext start(Class<?> job, String... properties) {
+        return applications.startOn(node, job, properties);
     }
 
     static class Nightly {
@@ -149,12 +132,6 @@ class QueueScheduledTest {
             started.add(tick);
             finish.acquire();
         }
-    }
-
-    /** Returns a daily schedule whose next tick is half a day away. */
-    private static String inTwelveHours(TestClock clock) {
-        return "job.cron=0 0 "
-                + clock.instant().atZone(ZoneOffset.UTC).plusHours(12).getHour() + " * * *";
     }
 
     @Test
@@ -178,7 +155,6 @@ class QueueScheduledTest {
     @CsvSource({"false, P36500D", "true, PT1H"})
     void aJobHasNoDefaultMaxRunUnlessItIsInterruptedThen(boolean interrupts, Duration maxRun) {
         var options = new AtomicReference<WorkerOptions>();
-        RaftNode node = applications.closeLater(RaftNode.temporary());
         QueueProvider recording = Proxies.of(QueueProvider.class, (provider, call, parameters) -> {
             Object result = call.invoke(node, parameters);
             return !(result instanceof RaftQueue<?> queue)
@@ -204,15 +180,12 @@ class QueueScheduledTest {
 
     @Test
     void aRunThatSucceedsAfterItsRedeliveryEndsItsTick() throws Exception {
-        RaftNode node = applications.closeLater(RaftNode.temporary());
-        TestClock clock = TestClock.of(node);
         var runs = node.queue("nightly", JobTimer.TICKS);
         runs.configure(settings -> settings.lease(Duration.ofMinutes(10)));
         runs.send(Instant.EPOCH, SendOptions.none().group("runs"));
-        var application = startOn(node, Nightly.class, inTwelveHours(clock), "job.max-run=1m");
+        var application = start(Nightly.class, daily, "job.max-run=1m");
         Nightly job = application.getBean(Nightly.class);
-        Worker worker =
-                application.getBean(QueueListeners.class).workers("nightly").get(0);
+        Worker worker = workers(application, "nightly").get(0);
         job.started.take();
         clock.advance(Duration.ofMinutes(11));
         Delivery<Instant> elsewhere = runs.lease();
@@ -229,13 +202,10 @@ class QueueScheduledTest {
     @Test
     @Tag("slow")
     void twoInstancesDoNotPassALongRunBackAndForth() throws Exception {
-        RaftNode node = applications.closeLater(RaftNode.temporary());
-        TestClock clock = TestClock.of(node);
-        String daily = inTwelveHours(clock);
-        Nightly first = startOn(node, Nightly.class, daily, "job.max-run=1m").getBean(Nightly.class);
+        Nightly first = start(Nightly.class, daily, "job.max-run=1m").getBean(Nightly.class);
         clock.advance(Duration.ofHours(13));
         first.started.take();
-        Nightly second = startOn(node, Nightly.class, daily, "job.max-run=1m").getBean(Nightly.class);
+        Nightly second = start(Nightly.class, daily, "job.max-run=1m").getBean(Nightly.class);
         clock.advance(Duration.ofMinutes(2));
         second.started.take();
 
@@ -252,19 +222,18 @@ class QueueScheduledTest {
 
     @Test
     void aJobThatIsEnabledAgainMakesUpNoTick() throws Exception {
-        RaftNode node = applications.closeLater(RaftNode.temporary());
-        TestClock clock = TestClock.of(node);
-        String daily = inTwelveHours(clock);
-        try (var enabled = startOn(node, Plain.class, daily)) {
-            awaitTimerAt(node, clock.instant().minusSeconds(3_600));
-        }
-        try (var disabled = startOn(node, Plain.class, "job.cron=-")) {
+        startDaily().close();
+        try (var disabled = start(Plain.class, "job.cron=-")) {
             clock.advance(Duration.ofDays(1));
         }
 
+        assertEnablingMakesUpNoTick();
+    }
+
+    private void assertEnablingMakesUpNoTick() throws InterruptedException {
         Instant enabledAt = clock.instant();
-        Plain job = startOn(node, Plain.class, daily).getBean(Plain.class);
-        awaitTimerAt(node, enabledAt);
+        Plain job = start(Plain.class, daily).getBean(Plain.class);
+        awaitTimerAt(enabledAt);
         assertThat(node.queueStats("plain")).isNull();
 
         clock.advance(Duration.ofDays(1));
@@ -274,51 +243,32 @@ class QueueScheduledTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void anInstanceThatDisablesTheJobCostsTheOthersNoTick(boolean stopsFirst) {
-        RaftNode node = applications.closeLater(RaftNode.temporary());
-        TestClock clock = TestClock.of(node);
-        String daily = inTwelveHours(clock);
-        try (var enabled = startOn(node, Plain.class, daily)) {
-            awaitTimerAt(node, clock.instant().minusSeconds(3_600));
-        }
+        startDaily().close();
+        var disabling = start(Plain.class, "job.cron=-");
         if (stopsFirst) { // and so before the tick
-            startOn(node, Plain.class, "job.cron=-").close();
-        } else {
-            startOn(node, Plain.class, "job.cron=-");
+            disabling.close();
         }
         clock.advance(Duration.ofDays(1));
 
-        Plain job = startOn(node, Plain.class, daily).getBean(Plain.class);
+        Plain job = start(Plain.class, daily).getBean(Plain.class);
 
         await().until(job.runs::tryAcquire);
     }
 
     @Test
     void aJobThatRollingUpdatesDisableAndEnableMakesUpNoTick() throws Exception {
-        RaftNode node = applications.closeLater(RaftNode.temporary());
-        TestClock clock = TestClock.of(node);
-        String daily = inTwelveHours(clock);
-        try (var enabled = startOn(node, Plain.class, daily)) {
-            awaitTimerAt(node, clock.instant().minusSeconds(3_600));
-            startOn(node, Plain.class, "job.cron=-");
+        try (var enabled = startDaily()) {
+            start(Plain.class, "job.cron=-");
         }
-        startOn(node, Plain.class, "job.cron=-").close(); // must not end the disabled period
+        start(Plain.class, "job.cron=-").close(); // must not end the disabled period
         clock.advance(Duration.ofDays(1));
 
-        Instant enabledAt = clock.instant();
-        Plain job = startOn(node, Plain.class, daily).getBean(Plain.class);
-        awaitTimerAt(node, enabledAt);
-        assertThat(node.queueStats("plain")).isNull();
-
-        clock.advance(Duration.ofDays(1));
-        job.runs.acquire();
+        assertEnablingMakesUpNoTick();
     }
 
     @Test
     void eachAdvanceOfADayRunsADailyJobOnce() {
-        String daily = "job.cron=0 0 "
-                + Instant.now().atZone(ZoneOffset.UTC).plusHours(12).getHour() + " * * *";
-        var application = applications.start(Plain.class, TEMPORARY, daily);
-        TestClock clock = TestClock.of(application.getBean(RaftNode.class));
+        var application = start(Plain.class, daily);
 
         for (int day = 0; day < 30; day++) {
             clock.advance(Duration.ofDays(1));
@@ -328,7 +278,13 @@ class QueueScheduledTest {
         assertThat(application.getBean(Plain.class).runs.availablePermits()).isEqualTo(30);
     }
 
-    private static void awaitTimerAt(RaftNode node, Instant time) {
+    private ConfigurableApplicationContext startDaily() {
+        var application = start(Plain.class, daily);
+        awaitTimerAt(clock.instant().minusSeconds(3_600));
+        return application;
+    }
+
+    private void awaitTimerAt(Instant time) {
         await().until(() -> {
             MessageStatus<String> timer =
                     node.queue("plain.timer", PayloadCodec.string()).find("timer");
@@ -340,11 +296,10 @@ class QueueScheduledTest {
 
     @Test
     void applicationsThatShareAJobNameAreReported() {
-        RaftNode node = applications.closeLater(RaftNode.temporary());
-        startOn(node, Plain.class, "job.cron=@yearly", "spring.application.name=shop");
-        awaitTimerAt(node, Instant.EPOCH);
+        start(Plain.class, "job.cron=@yearly", "spring.application.name=shop");
+        awaitTimerAt(Instant.EPOCH);
 
-        startOn(node, Plain.class, "job.cron=@monthly", "spring.application.name=archive");
+        start(Plain.class, "job.cron=@monthly", "spring.application.name=archive");
 
         await().untilAsserted(() -> assertThat(warnings.lines)
                 .anySatisfy(line -> assertThat(line).contains("job plain", "of shop", "of archive")));
@@ -384,11 +339,6 @@ class QueueScheduledTest {
     @ParameterizedTest(name = "{0}")
     @MethodSource("mistakes")
     void aMistakeIsRefusedAtStartupByName(String message, Object bean) {
-        assertThatThrownBy(() -> applications.start(
-                        List.of(StarterOnly.class),
-                        beans -> beans.getBeanFactory().registerSingleton("billing", bean),
-                        "raftqueue.servers=localhost:" + FreePorts.one()))
-                .isInstanceOf(SetupException.class)
-                .hasMessageContainingAll(".bill", message);
+        assertRefusedAtStartup("billing", bean, ".bill", message);
     }
 }
