@@ -6,14 +6,12 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.Subscription;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
-import io.raftqueue.internal.base.text.HostPort;
-import io.raftqueue.server.client.NodeClient;
+import io.raftqueue.http.RawHttp;
 import io.raftqueue.simulation.Prerequisites;
+import io.raftqueue.simulation.SystemCommand;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.MatchResult;
@@ -54,17 +52,7 @@ class AlertsTest {
     /** Runs the failure scenarios in {@code alerts_test.yml} through promtool. */
     @Test
     void eachFailureFiresItsAlert() throws Exception {
-        Process promtool;
-        try {
-            promtool = new ProcessBuilder("promtool", "test", "rules", "src/test/resources/alerts_test.yml")
-                    .redirectErrorStream(true)
-                    .start();
-        } catch (IOException e) {
-            Prerequisites.missing("promtool");
-            return;
-        }
-        String output = new String(promtool.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertThat(promtool.waitFor()).as(output).isZero();
+        SystemCommand.run(Prerequisites.executable("promtool"), "test", "rules", "src/test/resources/alerts_test.yml");
     }
 
     @Test
@@ -78,9 +66,7 @@ class AlertsTest {
                         HttpAdapter.builder(node).address("localhost:0").start()) {
             node.queue("orders", PayloadCodec.string()).send("one");
             node.queue("events", PayloadCodec.string()).addSubscription(Subscription.of("orders"));
-            String metrics = new NodeClient(Duration.ofSeconds(10))
-                    .get(HostPort.parse(http.address(), HostPort.Use.CONNECT), "/metrics")
-                    .body();
+            String metrics = RawHttp.once(http.address(), "GET /metrics", null).text();
             assertThat(findAll("(?m)^([a-z0-9_]+)[{ ]", metrics))
                     .containsAll(referenced.stream()
                             .filter(name -> !LEADER_ONLY_METRICS.contains(name))

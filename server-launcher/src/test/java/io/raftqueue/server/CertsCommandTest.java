@@ -11,6 +11,7 @@ import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.secrets.Trust;
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.Prerequisites;
+import io.raftqueue.simulation.SystemCommand;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -62,9 +63,8 @@ class CertsCommandTest {
 
     @Test
     void hostNameMayHaveAnUnderscore() {
-        CommandRun result = certs("-cluster=shop", "node_1=queue_1.internal", "node_2=queue-2.internal");
-
-        assertThat(result.code()).isZero();
+        CommandRun result = certs("-cluster=shop", "node_1=queue_1.internal", "node_2=queue-2.internal")
+                .exitedWith(0);
         assertThat(result.err()).isEmpty();
     }
 
@@ -80,14 +80,12 @@ class CertsCommandTest {
 
     @Test
     void pemBlocksThatTheCommandDoesNotNeedAreIgnored() throws IOException {
-        assertThat(certs("-cluster=shop", "node01=host1").code()).isZero();
+        certs("-cluster=shop", "node01=host1").exitedWith(0);
         String encrypted = "-----BEGIN ENCRYPTED PRIVATE KEY-----\nAAAA\n-----END ENCRYPTED PRIVATE KEY-----\n";
         Files.writeString(file("ca.pem"), encrypted + Files.readString(file("ca.pem")));
         Files.writeString(file("other.pem"), encrypted + "-----BEGIN CERTIFICATE-----\nAAAA");
 
-        CommandRun result = certs("-cluster=shop", "node02=host2");
-
-        assertThat(result.code()).as(result.err()).isZero();
+        certs("-cluster=shop", "node02=host2").exitedWith(0);
         assertThat(file("node02.pem")).exists();
     }
 
@@ -95,51 +93,36 @@ class CertsCommandTest {
     @ParameterizedTest
     @ValueSource(strings = {"\n> ", "\u00a0\n", "\n\u200b", ";\n"})
     void charactersOutsideBase64AreIgnored(String lineEnd) throws Exception {
-        assertThat(certs("-cluster=shop", "node01=host1").code()).isZero();
+        certs("-cluster=shop", "node01=host1").exitedWith(0);
         for (String name : List.of("ca.pem", "ca.key", "node01.pem")) {
             Files.writeString(file(name), Files.readString(file(name)).replace("\n", lineEnd));
         }
 
-        CommandRun result = certs("-cluster=shop", "node02=host2");
-
-        assertThat(result.code()).as(result.err()).isZero();
+        certs("-cluster=shop", "node02=host2").exitedWith(0);
         assertThat(Trust.contextFor(file("ca.pem"))).isNotNull();
     }
 
     @Test
     void blocksWithHeadersAndFurtherKeysAreIgnored() throws Exception {
-        assertThat(certs("-cluster=shop", "node01=host1").code()).isZero();
+        certs("-cluster=shop", "node01=host1").exitedWith(0);
         String withHeader = "-----BEGIN CERTIFICATE-----\nX-Note: removed\n-----END CERTIFICATE-----\n";
         String unknownKey = "-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n";
         Files.writeString(file("ca.pem"), withHeader + Files.readString(file("ca.pem")));
         Files.writeString(file("ca.key"), Files.readString(file("ca.key")) + unknownKey);
 
-        CommandRun result = certs("-cluster=shop", "node02=host2");
-
-        assertThat(result.code()).as(result.err()).isZero();
+        certs("-cluster=shop", "node02=host2").exitedWith(0);
         assertThat(Trust.contextFor(file("ca.pem"))).isNotNull();
     }
 
-    private static boolean hasOpenssl() {
-        return Stream.of(System.getenv("PATH").split(":")).anyMatch(entry -> Files.exists(Path.of(entry, "openssl")));
-    }
-
-    private String openssl(String... arguments) throws IOException, InterruptedException {
-        Process process = new ProcessBuilder(Stream.concat(Stream.of("openssl"), Arrays.stream(arguments))
-                        .toList())
-                .redirectErrorStream(true)
-                .start();
-        String printed = new String(process.getInputStream().readAllBytes(), UTF_8);
-        assertThat(process.waitFor()).as(printed).isZero();
-        return printed;
+    private static String openssl(String... arguments) throws IOException {
+        return SystemCommand.run(
+                Stream.concat(Stream.of("openssl"), Arrays.stream(arguments)).toList());
     }
 
     @Test
     @DisabledOnOs(OS.WINDOWS)
     void thisJdkTrustsEachCertificateByTheCa() throws Exception {
-        assertThat(certs("-cluster=shop", "node01=queue1.internal,10.0.0.1", "node02=::1")
-                        .code())
-                .isZero();
+        certs("-cluster=shop", "node01=queue1.internal,10.0.0.1", "node02=::1").exitedWith(0);
 
         X509Certificate node = certificate("node01.pem");
         var parameters = new PKIXParameters(Set.of(new TrustAnchor(certificate("ca.pem"), null)));
@@ -168,27 +151,19 @@ class CertsCommandTest {
 
     @Test
     void opensslTrustsThemAsServersAndClients() throws Exception {
-        Prerequisites.require(hasOpenssl(), "openssl");
-        assertThat(certs("-cluster=shop", "node01=queue1.internal,10.0.0.1").code())
-                .isZero();
+        Prerequisites.executable("openssl");
+        certs("-cluster=shop", "node01=queue1.internal,10.0.0.1").exitedWith(0);
         String ca = file("ca.pem").toString();
         String node = file("node01.pem").toString();
 
+        String host = "queue1.internal";
         for (String purpose : List.of("sslserver", "sslclient")) {
-            assertThat(openssl(
-                            "verify",
-                            "-x509_strict",
-                            "-purpose",
-                            purpose,
-                            "-verify_hostname",
-                            "queue1.internal",
-                            "-CAfile",
-                            ca,
-                            node))
-                    .endsWith(": OK\n");
+            String result = openssl(
+                    "verify", "-x509_strict", "-purpose", purpose, "-verify_hostname", host, "-CAfile", ca, node);
+            assertThat(result).endsWith(": OK");
         }
         assertThat(openssl("verify", "-x509_strict", "-verify_ip", "10.0.0.1", "-CAfile", ca, node))
-                .endsWith(": OK\n");
+                .endsWith(": OK");
         assertThat(openssl("x509", "-noout", "-text", "-in", node))
                 .contains("ecdsa-with-SHA256", "prime256v1", "URI:urn:raftqueue:shop:node01", "CA:FALSE");
         assertThat(openssl("pkey", "-in", node, "-pubout"))
@@ -200,7 +175,7 @@ class CertsCommandTest {
     @DisabledOnOs(OS.WINDOWS)
     @Tag("gate")
     void documentedOpensslCommandsIssueNodeCertificate() throws Exception {
-        Prerequisites.require(hasOpenssl(), "openssl");
+        Prerequisites.executable("openssl");
         certs("-cluster=shop", "node01=host1");
         String lines = Page.of("server-launcher/docs/security.md").blocks().stream()
                 .map(Page.Block::text)
@@ -270,9 +245,8 @@ class CertsCommandTest {
 
     @Test
     void acceptsTheMembersFlagFormat() throws Exception {
-        assertThat(certs("-cluster", "shop", "node01=queue1.internal:3001,node02=[2001:db8::1]:3001")
-                        .code())
-                .isZero();
+        certs("-cluster", "shop", "node01=queue1.internal:3001,node02=[2001:db8::1]:3001")
+                .exitedWith(0);
         assertThat(certificate("node02.pem").getSubjectAlternativeNames().stream()
                         .map(name -> String.valueOf(name.get(1))))
                 .contains("2001:db8:0:0:0:0:0:1");
@@ -307,10 +281,10 @@ class CertsCommandTest {
         String ca = Files.readString(file("ca.pem"));
         Files.delete(file("ca.key"));
 
-        CommandRun result = certs("-cluster=shop", "node01=queue1.internal");
-
-        assertThat(result.code()).isEqualTo(CommandFailure.RUNTIME);
-        assertThat(result.err()).contains("its key", "restore it");
+        assertThat(certs("-cluster=shop", "node01=queue1.internal")
+                        .exitedWith(CommandFailure.RUNTIME)
+                        .err())
+                .contains("its key", "restore it");
         assertThat(Files.readString(file("ca.pem"))).isEqualTo(ca);
         assertThat(file("ca.key")).doesNotExist();
     }
@@ -320,10 +294,10 @@ class CertsCommandTest {
         certs("-cluster=shop", "node01=queue1.internal");
         String before = Files.readString(file("node01.pem"));
 
-        CommandRun result = certs("-cluster=test", "node01=queue1.internal");
-
-        assertThat(result.code()).isEqualTo(CommandFailure.RUNTIME);
-        assertThat(result.err()).contains("does not belong to node01 in cluster test: use another -dir");
+        assertThat(certs("-cluster=test", "node01=queue1.internal")
+                        .exitedWith(CommandFailure.RUNTIME)
+                        .err())
+                .contains("does not belong to node01 in cluster test: use another -dir");
         assertThat(Files.readString(file("node01.pem"))).isEqualTo(before);
     }
 }

@@ -10,10 +10,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
+import picocli.CommandLine.Model.OptionSpec;
 
 /** Checks the commands and options that the manual names against the command line. */
 @Tag("deterministic")
@@ -24,19 +26,23 @@ class CommandPagesTest {
     private static final Pattern INVOCATION = Pattern.compile("(?<![\\w-])queue ([a-z]+)((?:(?! -- )[^`#|])*)");
 
     private static final Pattern OPTION = Pattern.compile("(?<=[ \\[])--?[a-z][a-z-]*");
+    private static final Pattern DEFAULT = Pattern.compile(" Default: (.*)\\.$");
 
     private final Map<String, CommandLine> commands = Main.commandLine(Map.of()).getSubcommands();
+
+    private List<String> visibleCommands() {
+        return commands.values().stream()
+                .filter(command -> !command.getCommandSpec().usageMessage().hidden())
+                .map(CommandLine::getCommandName)
+                .toList();
+    }
 
     @Test
     void theIndexListsEveryCommand() throws IOException {
         String index =
                 Page.of("server-launcher/docs/cli.md").tables("## Commands").toString();
         assertThat(COMMAND.matcher(index).results().map(found -> found.group(1)))
-                .hasSameElementsAs(commands.values().stream()
-                        .filter(command ->
-                                !command.getCommandSpec().usageMessage().hidden())
-                        .map(CommandLine::getCommandName)
-                        .toList());
+                .hasSameElementsAs(visibleCommands());
     }
 
     @Test
@@ -80,12 +86,32 @@ class CommandPagesTest {
                 .map(line -> line.replaceFirst(" {2}(\\S+).*", "$1"))
                 .toList();
 
-        assertThat(listed)
-                .startsWith("demo", "send")
-                .containsExactlyInAnyOrderElementsOf(queue.getSubcommands().values().stream()
-                        .filter(command ->
-                                !command.getCommandSpec().usageMessage().hidden())
-                        .map(CommandLine::getCommandName)
-                        .toList());
+        assertThat(listed).startsWith("demo", "send").containsExactlyInAnyOrderElementsOf(visibleCommands());
+    }
+
+    @Test
+    void everyFlagIsListedWithDefaultAndDescription() throws Exception {
+        List<List<String>> rows = Page.of("server-launcher/docs/configuration.md").tables("## Flags").stream()
+                .filter(row -> row.get(0).startsWith("`-"))
+                .toList();
+        List<String> older = Page.olderNames();
+        List<OptionSpec> flags = Main.commandLine(Map.of()).getCommandSpec().options().stream()
+                .filter(flag -> !flag.usageHelp() && !flag.versionHelp() && !older.contains(flag.names()[0]))
+                .toList();
+
+        assertThat(rows.stream().map(row -> row.get(0)))
+                .containsExactlyInAnyOrderElementsOf(
+                        flags.stream().map(flag -> "`" + flag.names()[0] + "`").toList());
+        for (OptionSpec flag : flags) {
+            List<String> row = rows.stream()
+                    .filter(candidate -> candidate.get(0).equals("`" + flag.names()[0] + "`"))
+                    .findFirst()
+                    .orElseThrow();
+            Matcher usage = DEFAULT.matcher(flag.description()[0]);
+            if (usage.find()) {
+                assertThat(row.get(1)).isEqualTo(usage.group(1));
+            }
+            assertThat(row.get(2)).startsWith(usage.replaceAll("").replace(" Required.", ""));
+        }
     }
 }

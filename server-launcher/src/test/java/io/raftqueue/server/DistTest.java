@@ -100,12 +100,9 @@ class DistTest {
         assertThat(nodes.path("publishNotReadyAddresses").asBoolean()).isTrue();
         assertThat(List.of(
                         nodes.path("selector"),
-                        file.object("Service", "raftqueue").path("spec").path("selector"),
+                        file.object("Service", "raftqueue").at("/spec/selector"),
                         set.path("selector").path("matchLabels"),
-                        file.object("PodDisruptionBudget", "raftqueue")
-                                .path("spec")
-                                .path("selector")
-                                .path("matchLabels")))
+                        file.object("PodDisruptionBudget", "raftqueue").at("/spec/selector/matchLabels")))
                 .allMatch(labels::equals);
 
         List<String> names = new ArrayList<>(List.of("raftqueue"));
@@ -113,7 +110,7 @@ class DistTest {
             names.add("raftqueue-" + i + "." + set.path("serviceName").asText());
         }
         names.add("localhost");
-        assertThat(file.object("Certificate", "raftqueue").path("spec").path("dnsNames"))
+        assertThat(file.object("Certificate", "raftqueue").at("/spec/dnsNames"))
                 .extracting(JsonNode::asText)
                 .containsExactlyElementsOf(names);
     }

@@ -6,26 +6,22 @@ import io.raftqueue.NodeListener;
 import io.raftqueue.simulation.FreePorts;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import picocli.CommandLine;
 
 class ElectionTimeoutFlagTest {
     /** Nothing but the duration of a failover shows the value from outside, and no test may depend on that. */
     @Test
     void flagReachesTheConsensusModule(@TempDir Path directory) {
-        var flags = new Flags();
-        new CommandLine(flags)
-                .parseArgs(
-                        "-id=node01",
-                        "-leader",
-                        "-election-timeout=7s",
-                        "-dir=" + directory,
-                        "-raddr=localhost:" + FreePorts.one(),
-                        "-haddr=localhost:" + FreePorts.one());
+        Settings settings = SettingsTest.settings(
+                "-id=node01",
+                "-leader",
+                "-election-timeout=7s",
+                "-dir=" + directory,
+                "-raddr=localhost:" + FreePorts.one(),
+                "-haddr=localhost:" + FreePorts.one());
 
-        RunningNode server = RunningNode.start(Settings.of(flags, Map.of()), new NodeListener() {});
+        RunningNode server = RunningNode.start(settings, new NodeListener() {});
         try {
             assertThat(server.node())
                     .extracting("backend.core.core.env.consensus.electionTimeoutMin")

@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import picocli.CommandLine;
 
 class FlagFilesTest {
     private final List<String> warnings = new ArrayList<>();
@@ -81,5 +83,16 @@ class FlagFilesTest {
 
         assertThat(queue.getInputStream().readAllBytes()).asString().startsWith("RaftQueue ");
         assertThat(queue.waitFor()).isZero();
+    }
+
+    @Test
+    void nodeLoadsNoSubcommandsAndReadsFlagsFromFile() throws IOException {
+        String[] arguments = expand("-leader\n-id=node01\n");
+
+        CommandLine queue = SingleCommandLine.of(arguments, Map.of());
+
+        assertThat(queue.getSubcommands()).isEmpty();
+        assertThat(queue.parseArgs(arguments).matchedOption("-id").stringValues())
+                .containsExactly("node01");
     }
 }

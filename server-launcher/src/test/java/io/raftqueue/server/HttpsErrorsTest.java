@@ -47,8 +47,7 @@ class HttpsErrorsTest {
     private String status(String address, String... flags) {
         var line = new ArrayList<>(List.of("status", address));
         line.addAll(List.of(flags));
-        CommandRun run = CommandRun.queue(Map.of(), line.toArray(String[]::new));
-        assertThat(run.code()).as(run.toString()).isEqualTo(CommandFailure.RUNTIME);
+        CommandRun run = CommandRun.queue(Map.of(), line.toArray(String[]::new)).exitedWith(CommandFailure.RUNTIME);
         return run.out() + run.err();
     }
 

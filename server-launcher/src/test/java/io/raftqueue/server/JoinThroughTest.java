@@ -1,9 +1,9 @@
 package io.raftqueue.server;
 
+import static io.raftqueue.internal.node.ClusterFixture.voters;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftqueue.MemberStatus;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftNodeBuilder;
 import io.raftqueue.Role;
@@ -22,7 +22,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Assertions;
@@ -30,7 +29,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import picocli.CommandLine;
 
 /** A member restarts with its -paddr flag and is removed before the launcher processes that flag. */
 @Timeout(60)
@@ -39,10 +37,6 @@ class JoinThroughTest {
 
     @TempDir
     Path directory;
-
-    private static long voters(RaftNode node) {
-        return node.status().members().stream().filter(MemberStatus::voter).count();
-    }
 
     private static Settings settings(HostPort address, HostPort peer, SecuritySettings security) {
         var transport = new TransportSettings(null, null, null);
@@ -105,11 +99,9 @@ class JoinThroughTest {
             try (HttpAdapter http =
                     HttpAdapter.builder(nodes.get(0)).address(peer.toString()).start()) {
                 for (int i = 1; i < raft.size(); i++) {
-                    var flags = new Flags();
-                    new CommandLine(flags)
-                            .parseArgs(
-                                    "-voters=3", "-id=node" + i, "-raddr=" + raft.get(i), "-paddr=" + http.address());
-                    new JoinTask(Settings.of(flags, Map.of()), peer, nodes.get(i), false, Assertions::fail).run();
+                    var settings = SettingsTest.settings(
+                            "-voters=3", "-id=node" + i, "-raddr=" + raft.get(i), "-paddr=" + http.address());
+                    new JoinTask(settings, peer, nodes.get(i), false, Assertions::fail).run();
                 }
             }
             assertThat(nodes.get(3).status().role()).isEqualTo(Role.LEARNER);
@@ -124,11 +116,9 @@ class JoinThroughTest {
     }
 
     private static JoinTask afterRestart(RaftNode node, String raftAddress, HttpAdapter peer, String... more) {
-        var flags = new Flags();
         var arguments = new ArrayList<>(List.of("-id=b", "-raddr=" + raftAddress, "-paddr=" + peer.address()));
         arguments.addAll(List.of(more));
-        new CommandLine(flags).parseArgs(arguments.toArray(String[]::new));
-        Settings settings = Settings.of(flags, Map.of());
+        Settings settings = SettingsTest.settings(arguments.toArray(String[]::new));
         return new JoinTask(settings, settings.httpJoin(), node, true, Assertions::fail);
     }
 

@@ -1,5 +1,6 @@
 package io.raftqueue.server;
 
+import static io.raftqueue.server.SettingsTest.settings;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -19,7 +20,6 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import picocli.CommandLine;
 
 /** Common mistakes in the files and flags of a secure cluster. */
 @Timeout(120)
@@ -29,12 +29,6 @@ class ProtectionTest {
 
     @TempDir
     Path directory;
-
-    private static Settings settings(String... args) {
-        var flags = new Flags();
-        new CommandLine(flags).parseArgs(args);
-        return Settings.of(flags, Map.of());
-    }
 
     /** The encodings that PowerShell, Notepad and environment files produce. */
     @ParameterizedTest

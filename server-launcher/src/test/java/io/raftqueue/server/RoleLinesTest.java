@@ -20,6 +20,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class RoleLinesTest {
     private static final String REMOVED = "node01 was removed from cluster 3f2a: stop it";
@@ -74,22 +76,15 @@ class RoleLinesTest {
         await().until(() -> scheduler.getQueue().isEmpty() && scheduler.getActiveCount() == 0);
     }
 
-    @Test
-    void leaderIsLoggedWithItsCluster() {
-        assertThat(RoleLogger.describe(status(Role.LEADER, "3f2a", "node01", 1, 0)))
-                .isEqualTo("node01 is leader of cluster 3f2a (1 member)");
-    }
-
-    @Test
-    void followerIsLoggedWithItsLeader() {
-        assertThat(RoleLogger.describe(status(Role.FOLLOWER, "3f2a", "node02", 3, 0)))
-                .isEqualTo("node01 is follower in cluster 3f2a (leader node02, 3 members)");
-    }
-
-    @Test
-    void onlyVotersCountAsMembers() {
-        assertThat(RoleLogger.describe(status(Role.LEARNER, "3f2a", "node02", 2, 1)))
-                .isEqualTo("node01 is learner in cluster 3f2a (leader node02, 2 members)");
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            LEADER   | node01 | 1 | 0 | node01 is leader of cluster 3f2a (1 member)
+            FOLLOWER | node02 | 3 | 0 | node01 is follower in cluster 3f2a (leader node02, 3 members)
+            LEARNER  | node02 | 2 | 1 | node01 is learner in cluster 3f2a (leader node02, 2 members)
+            """)
+    void roleIsLoggedAndOnlyVotersCountAsMembers(Role role, String leader, int voters, int learners, String line) {
+        assertThat(RoleLogger.describe(status(role, "3f2a", leader, voters, learners)))
+                .isEqualTo(line);
     }
 
     @Test

@@ -10,7 +10,8 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import picocli.CommandLine.Command;
 
 /** Both scripts list the short commands, which they run with the JVM options for a fast start. */
@@ -31,17 +32,9 @@ class ScriptCommandsTest {
             "token",
             "work");
 
-    @Test
-    void shellScriptListsEveryShortCommand() throws IOException {
-        assertListsShortCommands("queue", "case ${1:-} in");
-    }
-
-    @Test
-    void windowsScriptListsEveryShortCommand() throws IOException {
-        assertListsShortCommands("queue.cmd", "for %%c in (");
-    }
-
-    private static void assertListsShortCommands(String script, String beforeList) throws IOException {
+    @ParameterizedTest
+    @CsvSource({"queue, case ${1:-} in", "queue.cmd, for %%c in ("})
+    void scriptListsEveryShortCommand(String script, String beforeList) throws IOException {
         List<String> expected = SingleCommandLine.ALL.stream()
                 .map(command -> command.getAnnotation(Command.class).name())
                 .filter(name -> !WITH_DEFAULT_OPTIONS.contains(name))

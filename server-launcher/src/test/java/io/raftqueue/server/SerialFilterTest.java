@@ -13,8 +13,7 @@ import java.io.Serializable;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import javax.management.AttributeChangeNotificationFilter;
 import javax.management.NotificationFilterSupport;
 import javax.management.ObjectName;
@@ -40,13 +39,9 @@ class SerialFilterTest {
     }
 
     private static Object roundTripOnRmiThread(Object object) throws Exception {
-        var rmi = Executors.newSingleThreadExecutor(task -> new Thread(task, "RMI TCP Connection(1)-127.0.0.1"));
-        try {
-            Future<Object> read = rmi.submit(() -> roundTrip(object));
-            return read.get();
-        } finally {
-            rmi.shutdown();
-        }
+        var read = new FutureTask<>(() -> roundTrip(object));
+        new Thread(read, "RMI TCP Connection(1)-127.0.0.1").start();
+        return read.get();
     }
 
     @Test

@@ -26,7 +26,7 @@ class SettingsTest {
         return Settings.of(flags, environment);
     }
 
-    private static Settings settings(String... args) {
+    static Settings settings(String... args) {
         return settings(Map.of(), args);
     }
 

@@ -19,9 +19,10 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Tests what {@code queue status --watch} reports about a cluster. */
+/** Tests what {@code queue status} reports about a cluster, above all with {@code --watch}. */
 class StatusWatchTest {
     private static JsonNode json(String text) throws IOException {
         return new ObjectMapper().readTree(text.replace('\'', '"'));
@@ -138,10 +139,8 @@ class StatusWatchTest {
                 json("{'id':'node01'}"),
                 json("[{'name':'old','oldestAge':'9000ms'},{'name':'big','oldestAge':'0ms'}]"),
                 Map.of(
-                        "node01",
-                        ClusterView.node(null, json(overview.formatted(false, "Filling"))),
-                        "node02",
-                        ClusterView.node(null, json(overview.formatted(true, "Short")))));
+                        "node01", ClusterView.node(null, json(overview.formatted(false, "Filling"))),
+                        "node02", ClusterView.node(null, json(overview.formatted(true, "Short")))));
 
         String screen = String.join("\n", StatusWatch.lines(new StatusWatch(null, null, Duration.ZERO).report(view)));
 
@@ -152,5 +151,34 @@ class StatusWatchTest {
                 .last()
                 .asString()
                 .containsSubsequence("big", "50 MiB");
+    }
+
+    @Test
+    void reportsImpactOfUnreachableMembers() {
+        assertThat(shortage(true, true, true)).isNull();
+        assertThat(shortage(true, false, true)).isEqualTo("n2 is not reached: one more failure stops the queue");
+        assertThat(shortage(true, false, true, true, true)).isEqualTo("n2 is not reached: a majority is left");
+        assertThat(shortage(false, false, true, true, true))
+                .isEqualTo("n1, n2 are not reached: one more failure stops the queue");
+        assertThat(shortage(false, false, true))
+                .isNull(); // no quorum: the node is not serving, which is reported earlier
+    }
+
+    @Test
+    void accessFilesThatDifferAreNamed() {
+        assertThat(AccessFiles.difference("n1", Map.of("n1", "", "n2", ""))).isNull();
+        assertThat(AccessFiles.difference("n1", new TreeMap<>(Map.of("n1", "a", "n2", "b", "n3", "", "n4", "a"))))
+                .isEqualTo("the access file of n2, n3 differs from that of n1: give all nodes the same one");
+    }
+
+    private static @Nullable String shortage(boolean... reachable) {
+        var members = new ObjectMapper().createArrayNode();
+        for (boolean reached : reachable) {
+            members.addObject()
+                    .put("id", "n" + members.size())
+                    .put("voter", true)
+                    .put("reachable", reached);
+        }
+        return StatusCommand.quorumWarning(members);
     }
 }

@@ -43,9 +43,7 @@ class TokenCommandTest {
     @Test
     @DisabledOnOs(OS.WINDOWS)
     void stdoutIsTheTokenAndTheFileHasItsHash() throws Exception {
-        CommandRun run = token("shop", "send,receive", "orders*", "rate=100/s");
-
-        assertThat(run.code()).isZero();
+        CommandRun run = token("shop", "send,receive", "orders*", "rate=100/s").exitedWith(0);
         String token = run.out().strip();
         Client shop = Objects.requireNonNull(AccessFile.read(file()).client(token));
         assertThat(shop.name()).isEqualTo("shop");
@@ -60,9 +58,7 @@ class TokenCommandTest {
 
     @Test
     void sqsPrintsBothCredentialsAndTheFileHasNeither() throws Exception {
-        CommandRun run = token("shop", "send", "orders", "--sqs");
-
-        assertThat(run.code()).isZero();
+        CommandRun run = token("shop", "send", "orders", "--sqs").exitedWith(0);
         var printed = new Properties();
         printed.load(new StringReader(run.out()));
         assertThat(printed).containsOnlyKeys("AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY");
@@ -96,10 +92,8 @@ class TokenCommandTest {
                 "shop send a/b | queue \"a/b\" is malformed",
             })
     void rejectsInvalidArguments(String line, String expectedError) {
-        CommandRun run = token(line.split(" "));
-
-        assertThat(run.code()).isEqualTo(CommandFailure.USAGE);
-        assertThat(run.err()).contains(expectedError);
+        assertThat(token(line.split(" ")).exitedWith(CommandFailure.USAGE).err())
+                .contains(expectedError);
         assertThat(file()).doesNotExist();
     }
 }

@@ -95,9 +95,8 @@ class BadResponsesTest extends ServedNodeFixture {
     void webPageInsteadOfBackupIsNotBlamedOnDisk(String page, @TempDir Path directory) throws IOException {
         HostPort other = server(200, page, 0);
 
-        CommandRun backup = against(other.toString(), "backup", directory.toString());
-
-        assertThat(backup.code()).isEqualTo(CommandFailure.RUNTIME);
+        CommandRun backup =
+                against(other.toString(), "backup", directory.toString()).exitedWith(CommandFailure.RUNTIME);
         assertThat(backup.err())
                 .hasLineCount(1)
                 .contains(other.toString(), "set --server to the HTTP address of a RaftQueue node")
@@ -154,9 +153,8 @@ class BadResponsesTest extends ServedNodeFixture {
         "members add node04 localhost:1, <html>"
     })
     void okFromForeignServerIsNotSuccess(String line, String body) throws IOException {
-        CommandRun result = against(server(200, body, 0).toString(), line.split(" "));
-
-        assertThat(result.code()).isEqualTo(CommandFailure.RUNTIME);
+        CommandRun result =
+                against(server(200, body, 0).toString(), line.split(" ")).exitedWith(CommandFailure.RUNTIME);
         assertThat(result.err()).hasLineCount(1).contains("set --server to the HTTP address of a RaftQueue node");
     }
 }

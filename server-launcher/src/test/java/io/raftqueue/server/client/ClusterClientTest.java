@@ -8,8 +8,10 @@ import io.raftqueue.internal.client.http.ServerAddress;
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.Resources;
 import io.raftqueue.simulation.StubServer;
+import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AutoClose;
@@ -125,5 +127,16 @@ class ClusterClientTest {
         assertThatThrownBy(() ->
                         client(server(requests, 404, "<html>")).get("/queues").json())
                 .hasMessageContaining("set --server to the HTTP address of a RaftQueue node");
+    }
+
+    /** The server at an address may not be a node, and may misbehave. */
+    @Test
+    void stalledBodyTimesOut() {
+        byte[] beginning = StubServer.lastResponse(200, new byte[] {'{'}, 99);
+        HostPort stalling = started(StubServer.withRule((connection, request) -> beginning));
+
+        assertThatThrownBy(() -> new NodeClient(Duration.ofSeconds(1)).get(stalling, "/stats"))
+                .isInstanceOfSatisfying(
+                        IOException.class, e -> assertThat(NodeClient.reason(e)).isEqualTo("no response in time"));
     }
 }

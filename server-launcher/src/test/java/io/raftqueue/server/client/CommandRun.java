@@ -1,5 +1,7 @@
 package io.raftqueue.server.client;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.raftqueue.server.CommandLines;
 import io.raftqueue.server.client.terminal.Output;
 import java.io.InputStream;
@@ -32,6 +34,12 @@ public record CommandRun(int code, String out, String err) {
         } finally {
             System.setIn(original);
         }
+    }
+
+    /** Asserts the exit code, and returns this run. */
+    public CommandRun exitedWith(int expected) {
+        assertThat(code).as(this::toString).isEqualTo(expected);
+        return this;
     }
 
     public List<String> lines() {

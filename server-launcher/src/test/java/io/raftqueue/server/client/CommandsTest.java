@@ -66,7 +66,7 @@ class CommandsTest extends ServedNodeFixture {
                 .contains("\"payload\":\"Gr\u00fc\u00dfe\"")
                 .doesNotContain("receipt");
         assertThat(queue("receive", "one")).isEqualTo(new CommandRun(CommandFailure.NOT_FOUND, "", ""));
-        assertThat(queue("peek", "one").code()).isEqualTo(CommandFailure.NOT_FOUND);
+        queue("peek", "one").exitedWith(CommandFailure.NOT_FOUND);
     }
 
     @Test
@@ -74,7 +74,7 @@ class CommandsTest extends ServedNodeFixture {
         RaftQueue<String> repairs = node.queue("repairs", PayloadCodec.string());
         repairs.sendAll(List.of("typo", "stuck"));
         repairs.lease().reject("cannot parse");
-        assertThat(queue("consumers", "repairs").code()).isEqualTo(CommandFailure.NOT_FOUND);
+        queue("consumers", "repairs").exitedWith(CommandFailure.NOT_FOUND);
         var unused = repairs.lease();
 
         assertThat(queue("consumers", "repairs").out())
@@ -82,14 +82,14 @@ class CommandsTest extends ServedNodeFixture {
         assertThat(queue("remove", "repairs", "2", "--yes").err()).contains("is leased");
         assertThat(queue("release", "repairs", "2").lines()).containsExactly("{\"released\":1}");
         assertThat(queue("remove", "repairs", "2", "--yes").lines()).containsExactly("{\"removed\":1}");
-        assertThat(queue("release", "repairs", "2").code()).isEqualTo(CommandFailure.NOT_FOUND);
-        assertThat(queue("release", "repairs", "0").code()).isEqualTo(CommandFailure.USAGE);
+        queue("release", "repairs", "2").exitedWith(CommandFailure.NOT_FOUND);
+        queue("release", "repairs", "0").exitedWith(CommandFailure.USAGE);
 
-        assertThat(queueWithStdin("", "edit", "repairs", "1").code()).isEqualTo(CommandFailure.USAGE);
+        queueWithStdin("", "edit", "repairs", "1").exitedWith(CommandFailure.USAGE);
         assertThat(queueWithStdin("{\"n\":1}".getBytes(StandardCharsets.UTF_16), "edit", "repairs", "1")
                         .lines())
                 .containsExactly("{\"requeued\":1}");
-        assertThat(queueWithStdin("again", "edit", "repairs", "1").code()).isEqualTo(CommandFailure.NOT_FOUND);
+        queueWithStdin("again", "edit", "repairs", "1").exitedWith(CommandFailure.NOT_FOUND);
         assertThat(bodies("repairs")).containsExactly("{\"n\":1}");
     }
 
@@ -139,7 +139,7 @@ class CommandsTest extends ServedNodeFixture {
      */
     @Test
     void emptyKeyIsUsageError() {
-        assertThat(queueWithStdin("tick\n", "send", "ticks", "--key=").code()).isEqualTo(CommandFailure.USAGE);
+        queueWithStdin("tick\n", "send", "ticks", "--key=").exitedWith(CommandFailure.USAGE);
     }
 
     @Test
@@ -160,9 +160,8 @@ class CommandsTest extends ServedNodeFixture {
     void rejectedBatchReportsLinesAndHowToResume() {
         String lines = IntStream.rangeClosed(1, 1_500).mapToObj(i -> i + "\n").collect(Collectors.joining());
 
-        CommandRun sent = queueWithStdin(lines + "x".repeat(2 << 20), "send", "big");
-
-        assertThat(sent.code()).isEqualTo(CommandFailure.RUNTIME);
+        CommandRun sent =
+                queueWithStdin(lines + "x".repeat(2 << 20), "send", "big").exitedWith(CommandFailure.RUNTIME);
         assertThat(sent.err()).contains("lines 1501 to 1501 were not sent", "resume with --skip=1500");
         assertThat(bodies("big")).hasSize(1_500);
     }
@@ -171,7 +170,7 @@ class CommandsTest extends ServedNodeFixture {
     void wholeSendsBinaryStdinAsOneMessage() {
         byte[] bytes = {0, 1, (byte) 0xff, 10, 13};
 
-        assertThat(queueWithStdin(bytes, "send", "whole", "--whole").code()).isZero();
+        queueWithStdin(bytes, "send", "whole", "--whole").exitedWith(0);
 
         assertThat(queue("peek", "whole").out()).contains("application/octet-stream", "\"payloadBase64\":\"AAH/Cg0=\"");
     }
@@ -179,12 +178,8 @@ class CommandsTest extends ServedNodeFixture {
     /** A byte-based parser would also accept UTF-16 and a byte order mark. */
     @Test
     void almostJsonIsSentAsText() {
-        assertThat(queueWithStdin("1\0\n\0[\n{\"a\":1}}\n{\"a\":2}\n", "send", "nearly")
-                        .code())
-                .isZero();
-        assertThat(queueWithStdin("\ufeff{\"a\":\n3}", "send", "nearly", "--whole")
-                        .code())
-                .isZero();
+        queueWithStdin("1\0\n\0[\n{\"a\":1}}\n{\"a\":2}\n", "send", "nearly").exitedWith(0);
+        queueWithStdin("\ufeff{\"a\":\n3}", "send", "nearly", "--whole").exitedWith(0);
 
         assertThat(bodies("nearly"))
                 .containsExactly("\"1\\u0000\"", "\"\\u0000[\"", "\"{\\\"a\\\":1}}\"", "{\"a\":2}", "{\"a\":3}");
@@ -206,7 +201,7 @@ class CommandsTest extends ServedNodeFixture {
                                         "{\"n\":12345678901234567890.10}", "\"source\":\"shop\"", "\"group\":\"c42\""),
                         text -> assertThat(text).contains("\"payload\":\"text\"", "text/plain"),
                         bytes -> assertThat(bytes).contains("\"payloadBase64\":\"/w==\"", "octet-stream"));
-        assertThat(queue("move", "from", "to").code()).isEqualTo(CommandFailure.NOT_FOUND);
+        queue("move", "from", "to").exitedWith(CommandFailure.NOT_FOUND);
         assertThat(queue("move", "to", "to").err()).contains("specify a different destination");
     }
 
@@ -255,8 +250,8 @@ class CommandsTest extends ServedNodeFixture {
         assertThat(queue("purge", "own").err())
                 .startsWith("remove 1 messages from own? cannot prompt without a terminal: add --yes");
         assertThat(queue("purge", "own", "--yes").out()).contains("{\"purged\":1}");
-        assertThat(queue("delete", "own", "--yes").code()).isZero();
-        assertThat(queue("delete", "own", "--yes").code()).isEqualTo(CommandFailure.NOT_FOUND);
+        queue("delete", "own", "--yes").exitedWith(0);
+        queue("delete", "own", "--yes").exitedWith(CommandFailure.NOT_FOUND);
     }
 
     @ParameterizedTest
@@ -302,9 +297,7 @@ class CommandsTest extends ServedNodeFixture {
         "set own lease=400d, 12h"
     })
     void durationOutOfRangeIsUsageError(String line, String max) {
-        CommandRun result = queue(line.split(" "));
-
-        assertThat(result.code()).isEqualTo(CommandFailure.USAGE);
+        CommandRun result = queue(line.split(" ")).exitedWith(CommandFailure.USAGE);
         assertThat(result.err().lines().findFirst().orElse("")).contains(max);
     }
 
@@ -318,9 +311,7 @@ class CommandsTest extends ServedNodeFixture {
         "list, empty argument"
     })
     void emptyArgumentIsUsageError(String command, String help) {
-        CommandRun result = queue((command + " ").split(" ", -1));
-
-        assertThat(result.code()).isEqualTo(CommandFailure.USAGE);
+        CommandRun result = queue((command + " ").split(" ", -1)).exitedWith(CommandFailure.USAGE);
         assertThat(result.err().lines().findFirst().orElse("")).contains(help);
     }
 

@@ -123,10 +123,10 @@ class EverySettingTest extends ProxiedNodeFixture {
     @Test
     void commandLine() throws IOException {
         CommandRun set = run(Stream.concat(
-                        Stream.of("set", name, "--json"),
-                        samples.entrySet().stream().map(each -> each.getKey() + "=" + each.getValue()))
-                .toArray(String[]::new));
-        assertThat(set.code()).as(set.err()).isZero();
+                                Stream.of("set", name, "--json"),
+                                samples.entrySet().stream().map(each -> each.getKey() + "=" + each.getValue()))
+                        .toArray(String[]::new))
+                .exitedWith(0);
         assertShownAndStored(texts(JSON.readTree(set.out())));
     }
 
@@ -144,13 +144,12 @@ class EverySettingTest extends ProxiedNodeFixture {
 
     @Test
     void exportAndImport(@TempDir Path directory) throws IOException, InterruptedException {
-        try (RaftNode old = RaftNode.builder().directory(directory).standalone().start()) {
+        try (RaftNode old = standalone(directory)) {
             old.queue(SampleSettings.DEAD_LETTER_QUEUE, PayloadCodec.raw()).changeSettings(Map.of());
             old.queue(name, PayloadCodec.raw()).changeSettings(samples);
             old.snapshot().join(); // so that the export reads the settings from a snapshot, not from the log
         }
-        CommandRun imported = runWithStdin(ExportImportTest.export(directory), "import", "--settings");
-        assertThat(imported.code()).as(imported.err()).isZero();
+        runWithStdin(ExportImportTest.export(directory), "import", "--settings").exitedWith(0);
         assertThat(queue.settings()).isEqualTo(samples);
     }
 }

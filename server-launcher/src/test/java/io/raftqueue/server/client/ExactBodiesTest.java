@@ -84,12 +84,12 @@ class ExactBodiesTest extends ProxiedNodeFixture {
                         SendOptions.none().key("k"));
 
         assertThat(run("send", name, "{ \"a\": 1 }", "--key=k").lines()).containsExactly("{\"id\":\"1\"}");
-        assertThat(run("send", name, "{ \"a\": 2 }", "--key=k").code()).isEqualTo(1);
+        run("send", name, "{ \"a\": 2 }", "--key=k").exitedWith(1);
     }
 
     @Test
     void exportThenImport() {
-        try (RaftNode old = RaftNode.builder().directory(directory).standalone().start()) {
+        try (RaftNode old = standalone(directory)) {
             sendWebhook(old);
         }
         String export = ImportCommandTest.exported(directory);

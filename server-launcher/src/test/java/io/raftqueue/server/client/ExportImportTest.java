@@ -26,10 +26,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that an export is imported whole. */
 class ExportImportTest extends ProxiedNodeFixture {
-    private String line(String state, String fields) {
-        return "{\"queue\":\"" + name + "\",\"state\":\"" + state + "\",\"id\":\"1\"," + fields + "}";
-    }
-
     private static QueueSettings settings(String queue) {
         return Objects.requireNonNull(node.queueStats(queue)).settings();
     }
@@ -40,7 +36,7 @@ class ExportImportTest extends ProxiedNodeFixture {
         // A message with a shorter TTL than this delay would be rejected.
         run("set", dead.name(), "delay=1h");
 
-        CommandRun imported = runWithStdin(List.of(line("dead", "\"payload\":1,\"ttl\":\"0ms\"")), "import");
+        CommandRun imported = runWithStdin(List.of(line(name, "dead", "\"payload\":1,\"ttl\":\"0ms\"")), "import");
 
         assertThat(imported.err()).isEmpty();
         assertThat(Objects.requireNonNull(node.queueStats(dead.name())).delayed())
@@ -49,7 +45,7 @@ class ExportImportTest extends ProxiedNodeFixture {
 
     @Test
     void expiredMessagesAreReported() {
-        assertThat(runWithStdin(List.of(line("ready", "\"payload\":1,\"ttl\":\"0ms\"")), "import")
+        assertThat(runWithStdin(List.of(line(name, "ready", "\"payload\":1,\"ttl\":\"0ms\"")), "import")
                         .err())
                 .contains("the time to live of 1 messages was over");
     }
@@ -58,7 +54,7 @@ class ExportImportTest extends ProxiedNodeFixture {
     @Test
     @Tag("gate")
     void largestMessageReachesTheNode() {
-        String large = line("ready", "\"payloadBase64\":\"" + "AAAA".repeat((16 << 20) / 3) + "\"");
+        String large = line(name, "ready", "\"payloadBase64\":\"" + "AAAA".repeat((16 << 20) / 3) + "\"");
 
         assertThat(runWithStdin(List.of(large), "import").err()).contains("has 16777215 bytes");
     }
@@ -68,7 +64,7 @@ class ExportImportTest extends ProxiedNodeFixture {
     void settingsTravelOnRequest(@TempDir Path directory) throws IOException, InterruptedException {
         QueueSettings original =
                 QueueSettings.DEFAULTS.maxMessages(1).maxDeliveries(7).delay(Duration.ofHours(1));
-        try (RaftNode old = RaftNode.builder().directory(directory).standalone().start()) {
+        try (RaftNode old = standalone(directory)) {
             old.queue(name, PayloadCodec.string()).sendAll(List.of("a", "b"));
             old.configureQueue(name, original).join();
             old.configureQueue(name + "-empty", original).join();
@@ -89,7 +85,7 @@ class ExportImportTest extends ProxiedNodeFixture {
     void longerTimeToLiveReachesImportedMessagesThatHadTheQueues(@TempDir Path directory)
             throws IOException, InterruptedException {
         Path first = directory.resolve("first");
-        try (RaftNode old = RaftNode.builder().directory(first).standalone().start()) {
+        try (RaftNode old = standalone(first)) {
             var source = old.queue(name, PayloadCodec.string());
             source.configure(settings -> settings.timeToLive(Duration.ofHours(1)));
             source.send("plain");
@@ -98,7 +94,7 @@ class ExportImportTest extends ProxiedNodeFixture {
             source.configure(settings -> settings.timeToLive(Duration.ofHours(2)));
         }
         Path second = directory.resolve("second");
-        try (RaftNode target = RaftNode.builder().directory(second).standalone().start();
+        try (RaftNode target = standalone(second);
                 HttpAdapter adapter = Loopback.serve(target)) {
             assertThat(runWithStdin(export(first), "import", "--settings", "--server=" + adapter.address())
                             .err())
@@ -122,7 +118,7 @@ class ExportImportTest extends ProxiedNodeFixture {
     @Tag("gate")
     void movedDeadLetterKeepsItsSqsMessageId(@TempDir Path directory) throws IOException, InterruptedException {
         String original;
-        try (RaftNode old = RaftNode.builder().directory(directory).standalone().start()) {
+        try (RaftNode old = standalone(directory)) {
             old.configureQueue(name, QueueSettings.DEFAULTS).join();
             var source = old.queue(name + "-source", PayloadCodec.string());
             source.configure(settings -> settings.deadLetterQueue(name));
@@ -131,7 +127,7 @@ class ExportImportTest extends ProxiedNodeFixture {
             original = sqsMessageId(old);
         }
 
-        assertThat(runWithStdin(export(directory), "import").code()).isZero();
+        runWithStdin(export(directory), "import").exitedWith(0);
 
         assertThat(sqsMessageId(node)).isEqualTo(original);
     }

@@ -159,7 +159,7 @@ class FlakyProxyTest extends ProxiedNodeFixture {
         queue.configure(settings -> settings.deduplicationWindow(Duration.ZERO));
         injectFaults(sending(), FlakyProxyTest::loseResponse);
 
-        assertThat(runWithStdin(List.of(line), "import", "--to=" + name).code()).isZero();
+        runWithStdin(List.of(line), "import", "--to=" + name).exitedWith(0);
         assertThat(stored(name)).containsExactly("1");
     }
 
@@ -221,11 +221,8 @@ class FlakyProxyTest extends ProxiedNodeFixture {
         queue.send("a");
         injectFaults(REQUEUEING, FlakyProxyTest::loseResponse);
 
-        CommandRun noQueue = run("requeue", name + "-not");
-
-        assertThat(noQueue.code()).isEqualTo(3);
-        assertThat(noQueue.err()).startsWith("there is no queue");
-        assertThat(run("requeue", name, "7").code()).isEqualTo(3);
+        assertThat(run("requeue", name + "-not").exitedWith(3).err()).startsWith("there is no queue");
+        run("requeue", name, "7").exitedWith(3);
     }
 
     @ParameterizedTest
@@ -234,7 +231,7 @@ class FlakyProxyTest extends ProxiedNodeFixture {
         queue.send("a");
         injectFaults(LEASING, rejectWith(status));
 
-        assertThat(run("work", name, "--until-empty", "--", "true").code()).isZero();
+        run("work", name, "--until-empty", "--", "true").exitedWith(0);
         assertThat(stored(name)).isEmpty();
     }
 
@@ -250,16 +247,7 @@ class FlakyProxyTest extends ProxiedNodeFixture {
             return response;
         });
 
-        run(
-                "work",
-                name,
-                "--lease=3s",
-                "--until-empty",
-                "--",
-                "sh",
-                "-c",
-                "until [ -e \"$0\" ]; do sleep 0.1; done",
-                extended.toString());
+        work(List.of("--lease=3s"), "until [ -e \"$0\" ]; do sleep 0.1; done", extended);
 
         assertThat(node.queueStats(name).acked()).isEqualTo(1);
     }

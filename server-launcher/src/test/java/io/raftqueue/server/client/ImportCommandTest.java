@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -29,9 +30,8 @@ class ImportCommandTest extends ServedNodeFixture {
     Path directory;
 
     private static CommandRun imported(String lines, String... options) {
-        String[] arguments = new String[options.length + 1];
-        arguments[0] = "import";
-        System.arraycopy(options, 0, arguments, 1, options.length);
+        String[] arguments =
+                Stream.concat(Stream.of("import"), Stream.of(options)).toArray(String[]::new);
         return CommandRun.withStdin(
                 new ByteArrayInputStream(lines.getBytes(StandardCharsets.UTF_8)), http.address(), arguments);
     }
@@ -94,15 +94,14 @@ class ImportCommandTest extends ServedNodeFixture {
         assertThat(size("plain")).isEqualTo(2_500);
         assertThat(imported(lines, "--to=plain", "--again").out()).contains("\"stored\":2500,\"known\":0");
 
-        CommandRun broken = imported("{\"n\":1}\nhello\n\n[1,\n42\n", "--to=broken");
-        assertThat(broken.code()).isEqualTo(1);
+        CommandRun broken =
+                imported("{\"n\":1}\nhello\n\n[1,\n42\n", "--to=broken").exitedWith(1);
         assertThat(broken.out()).contains("\"stored\":2,", "\"refused\":2");
         assertThat(broken.err().lines()).hasSize(2);
         assertThat(broken.err()).contains("line 2 was not imported: it is not valid JSON", "line 4 was not imported");
 
-        CommandRun nowhere = imported("{\"n\":1}\n");
-        assertThat(nowhere.code()).isEqualTo(2);
-        assertThat(nowhere.err()).contains("line 1 names no queue: specify one with --to=QUEUE");
+        assertThat(imported("{\"n\":1}\n").exitedWith(2).err())
+                .contains("line 1 names no queue: specify one with --to=QUEUE");
     }
 
     @Test
@@ -122,9 +121,9 @@ class ImportCommandTest extends ServedNodeFixture {
                 RaftQueue<String> orders = old.queue("orders", String.class)) {
             orders.send("hello");
         }
-        CommandRun export =
-                CommandRun.queue(Map.of("HOME", "/nonexistent"), "export", directory.toString(), "--queue=ordres");
-        assertThat(export.code()).isEqualTo(3);
+        CommandRun export = CommandRun.queue(
+                        Map.of("HOME", "/nonexistent"), "export", directory.toString(), "--queue=ordres")
+                .exitedWith(3);
         assertThat(export.err())
                 .contains("there is no queue ordres in ", ": it has orders")
                 .hasLineCount(1);

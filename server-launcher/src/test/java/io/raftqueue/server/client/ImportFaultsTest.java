@@ -2,18 +2,19 @@ package io.raftqueue.server.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.server.Main;
+import io.raftqueue.simulation.ChildJvm;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests what an import stores and reports when lines are invalid, requests fail, or it is repeated. */
 class ImportFaultsTest extends ProxiedNodeFixture {
-    private static String line(String queue, String state, String fields) {
-        return "{\"queue\":\"" + queue + "\",\"state\":\"" + state + "\",\"id\":\"1\"," + fields + "}";
-    }
-
     private CommandRun importNumbers(int count) {
         return runWithStdin(numbers(count), "import", "--to=" + name);
     }
@@ -92,8 +93,7 @@ class ImportFaultsTest extends ProxiedNodeFixture {
     /** An operator imports, purges, and imports again. */
     @Test
     void storedCountMatchesQueue() {
-        var export =
-                List.of("{\"queue\":\"" + name + "\",\"state\":\"ready\",\"id\":\"1\",\"key\":\"A-1\",\"payload\":7}");
+        var export = List.of(line(name, "ready", "\"key\":\"A-1\",\"payload\":7"));
         runWithStdin(export, "import");
         queue.purge();
 
@@ -203,5 +203,39 @@ class ImportFaultsTest extends ProxiedNodeFixture {
 
         assertThat(imported.err()).startsWith("line 2 was not imported").hasLineCount(1);
         assertThat(queue.settings()).containsEntry("maxDeliveries", "4");
+    }
+
+    private Process startImport() throws IOException {
+        return ChildJvm.of(Main.class, "import", "--to=" + name, "--server=" + address())
+                .start();
+    }
+
+    @Test
+    @Tag("slow")
+    void signalledImportReportsProgress() throws IOException, InterruptedException {
+        Process command = startImport();
+        injectFaults(containing("1001000"), request -> {
+            command.toHandle().destroy();
+            return proxyResponse(502, "ended with " + command.waitFor());
+        });
+        try (var stdin = command.getOutputStream()) {
+            stdin.write(String.join("\n", numbers(1_001)).getBytes(StandardCharsets.UTF_8));
+        }
+        assertThat(new String(command.getErrorStream().readAllBytes(), StandardCharsets.UTF_8))
+                .contains("may or may not be stored", "1000 messages are known to be stored");
+        assertThat(command.waitFor()).isEqualTo(143);
+    }
+
+    /** As in {@code set -o pipefail; queue import 2>&1 | head -1}. */
+    @Test
+    @Tag("slow")
+    void rejectedLineExitsWithOneEvenIfStdoutIsClosed() throws IOException, InterruptedException {
+        Process command = startImport();
+        command.getInputStream().close();
+        try (var stdin = command.getOutputStream()) {
+            stdin.write("no JSON\n1\n".getBytes(StandardCharsets.UTF_8));
+        }
+
+        assertThat(command.waitFor()).isEqualTo(1);
     }
 }

@@ -2,7 +2,6 @@ package io.raftqueue.server.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftqueue.Message;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RateLimit;
@@ -36,8 +35,8 @@ class JobCommandsTest extends ProxiedNodeFixture {
     void aSendSaysWhenNothingWasStored() {
         assertThat(run("send", name, "a", "--name=n", "--json").out()).contains("{\"id\":\"1\",\"status\":\"stored\"}");
         assertThat(run("send", name, "b", "--name=n").err()).contains("replaced message 1");
-        CommandRun kept = run("send", name, "c", "--name=n", "--keep-existing", "--json=false");
-        assertThat(kept.code()).isZero();
+        CommandRun kept = run("send", name, "c", "--name=n", "--keep-existing", "--json=false")
+                .exitedWith(0);
         assertThat(kept.lines()).containsExactly("2");
         assertThat(kept.err()).contains("nothing was stored: message 2 has this name");
 
@@ -71,8 +70,8 @@ class JobCommandsTest extends ProxiedNodeFixture {
         assertThat(found.out()).contains("\"priority\":7,\"name\":\"a b&c\"", "\"state\":\"delayed\"");
         assertThat(run("search", name, "--name=a b&c", "--json").out()).contains("\"payload\":\"new\"");
         assertThat(run("cancel", name, "a b&c", "--json=false").out()).contains("message 2 is cancelled");
-        assertThat(run("cancel", name, "a b&c").code()).isEqualTo(3);
-        assertThat(run("find", name, "a b&c").code()).isEqualTo(3);
+        run("cancel", name, "a b&c").exitedWith(3);
+        run("find", name, "a b&c").exitedWith(3);
     }
 
     @Test
@@ -88,8 +87,7 @@ class JobCommandsTest extends ProxiedNodeFixture {
             assertThat(refused.code()).as(options).isEqualTo(2);
             assertThat(refused.err().lines().findFirst().orElseThrow()).contains(options.replaceAll("^--|=.*", ""));
         }
-        assertThat(runWithStdin(List.of("a", "b"), "send", name, "--name=n").code())
-                .isEqualTo(2);
+        runWithStdin(List.of("a", "b"), "send", name, "--name=n").exitedWith(2);
         assertThat(node.queueStats(name)).isNull();
     }
 
@@ -107,7 +105,7 @@ class JobCommandsTest extends ProxiedNodeFixture {
                         .out())
                 .contains("\"rateLimit\":\"10/s\",\"maxLeased\":3,\"deadLetterQueue\":\"" + name
                         + "-dead\",\"maxMessageBytes\":9");
-        assertThat(run("set", name, "rateLimit=fast").code()).isEqualTo(2);
+        run("set", name, "rateLimit=fast").exitedWith(2);
         CommandRun unset = run("set", name, "rateLimit=", "maxLeased=", "deadLetterQueue=", "maxMessageBytes=0");
         assertThat(unset.out()).as(unset.err()).isEqualTo(defaults);
     }
@@ -150,9 +148,7 @@ class JobCommandsTest extends ProxiedNodeFixture {
 
         assertThat(run("move", name, name + "-2").err()).isEmpty();
 
-        assertThat(node.queue(name + "-2", PayloadCodec.string()).browse(99))
-                .extracting(Message::payload)
-                .isEqualTo(payloads);
+        assertThat(stored(name + "-2")).isEqualTo(payloads);
     }
 
     @Test
@@ -160,7 +156,7 @@ class JobCommandsTest extends ProxiedNodeFixture {
         run("set", name, "rateLimit=1/2s");
         queue.sendAll(List.of("a", "b"));
 
-        assertThat(run("work", name, "--until-empty", "--", "true").code()).isZero();
+        run("work", name, "--until-empty", "--", "true").exitedWith(0);
 
         assertThat(stored()).isEmpty();
     }
@@ -181,7 +177,7 @@ class JobCommandsTest extends ProxiedNodeFixture {
         String fifo = name + ".fifo";
         Map<String, QueueDefinition> definitions = new TreeMap<>();
         String idSalt;
-        try (RaftNode old = RaftNode.builder().directory(directory).standalone().start()) {
+        try (RaftNode old = standalone(directory)) {
             RaftQueue<String> source = old.queue(name, PayloadCodec.string());
             for (String payload : List.of("dead", "also dead")) {
                 source.send(payload, named);
@@ -211,9 +207,7 @@ class JobCommandsTest extends ProxiedNodeFixture {
             raw.allStats().forEach(stats -> definitions.put(stats.name(), QueueDefinition.of(stats)));
         }
 
-        CommandRun imported = runWithStdin(ExportImportTest.export(directory), "import", "--settings");
-
-        assertThat(imported.code()).as(imported.err()).isZero();
+        runWithStdin(ExportImportTest.export(directory), "import", "--settings").exitedWith(0);
         var headers = new TreeMap<>(reserved);
         headers.putAll(Map.of(":name", "n", ":priority", "5", "aws.sqs.idSalt", idSalt));
         assertThat(describe(name)).containsExactlyInAnyOrder("leased {}", "waiting " + headers);

@@ -1,6 +1,5 @@
 package io.raftqueue.server.client;
 
-import static io.raftqueue.http.RawHttp.assertStatus;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -93,7 +92,7 @@ class MessageFidelityTest extends ProxiedNodeFixture {
         queue.send("current", SendOptions.none().name("offer"));
         old.release();
 
-        assertThat(run("move", name, name + "-2").code()).isZero();
+        run("move", name, name + "-2").exitedWith(0);
 
         assertThat(node.queue(name + "-2", PayloadCodec.string())
                         .find("offer")
@@ -113,7 +112,7 @@ class MessageFidelityTest extends ProxiedNodeFixture {
                 "{'QueueUrl':'" + name
                         + "-dead.fifo','MessageBody':'a','MessageGroupId':'g','MessageDeduplicationId':'d'}");
 
-        assertThat(run("move", name + "-dead.fifo", name + ".fifo").code()).isZero();
+        run("move", name + "-dead.fifo", name + ".fifo").exitedWith(0);
 
         JsonNode moved = sqs("ReceiveMessage", "{'QueueUrl':'" + name + ".fifo','AttributeNames':['All']}")
                 .at("/Messages/0");
@@ -123,9 +122,7 @@ class MessageFidelityTest extends ProxiedNodeFixture {
     }
 
     private static JsonNode sqs(String action, String body) throws IOException {
-        RawHttp.RawResponse response = request("POST /", body, "X-Amz-Target: AmazonSQS." + action);
-        assertStatus(200, response);
-        return response.json();
+        return json("POST /", body, "X-Amz-Target: AmazonSQS." + action);
     }
 
     @Test
@@ -138,7 +135,7 @@ class MessageFidelityTest extends ProxiedNodeFixture {
         long id = queue.deadLetters()
                 .redrive(RedriveOptions.all().to(name + "-2"))
                 .id();
-        await().atMost(WAIT).until(() -> queue.deadLetters().redrives().get(0).state() == RedriveStatus.State.WAITING);
+        await().until(() -> queue.deadLetters().redrives().get(0).state() == RedriveStatus.State.WAITING);
 
         assertThat(overview())
                 .contains("\"redriving\":{\"total\":2,\"examined\":1,\"reason\":\"the target queue is full");
@@ -157,7 +154,7 @@ class MessageFidelityTest extends ProxiedNodeFixture {
     void aMovedDeadLetterStartsAnew() {
         send("text/plain", Map.of(":origin", "jobs 7 3 jobs"));
 
-        assertThat(run("move", name, name + "-2").code()).isZero();
+        run("move", name, name + "-2").exitedWith(0);
 
         assertThat(node.queue(name + "-2", PayloadCodec.raw()).find(1).message().headers())
                 .isEmpty();
@@ -210,7 +207,7 @@ class MessageFidelityTest extends ProxiedNodeFixture {
     @Tag("gate")
     void aMovedDeadLetterWithFullHeadersCanBeImportedAndMoved(@TempDir Path directory) throws Exception {
         var full = SendOptions.none().header("h", "x".repeat(65_510));
-        try (RaftNode old = RaftNode.builder().directory(directory).standalone().start()) {
+        try (RaftNode old = standalone(directory)) {
             RaftQueue<String> parked = old.queue(name, PayloadCodec.string());
             RaftQueue<String> source = old.queue("source", PayloadCodec.string());
             parked.configure(settings -> settings);
@@ -220,9 +217,7 @@ class MessageFidelityTest extends ProxiedNodeFixture {
             await().until(() -> parked.size() == 1);
         }
 
-        CommandRun imported = runWithStdin(ExportImportTest.export(directory), "import");
-
-        assertThat(imported.code()).as(imported.err()).isZero();
+        runWithStdin(ExportImportTest.export(directory), "import").exitedWith(0);
         assertThat(raw.find(1).message().headers()).containsKeys("h", ":origin", ":error", "aws.sqs.idSalt");
         assertThat(run("move", name, name + "-2").err()).isEmpty();
         assertThatThrownBy(() -> queue.send("b", full.header("aws.sqs.idSalt", "x".repeat(5_000))))
@@ -234,9 +229,8 @@ class MessageFidelityTest extends ProxiedNodeFixture {
         String line = "{\"queue\":\"%s\",\"state\":\"dead\",\"id\":\"1\",\"payload\":1%s}";
         runWithStdin(List.of(line.formatted(name, "")), "import");
 
-        CommandRun resumed = runWithStdin(List.of(line.formatted(name, ",\"error\":\"no\"")), "import");
-
-        assertThat(resumed.code()).as(resumed.err()).isZero();
+        runWithStdin(List.of(line.formatted(name, ",\"error\":\"no\"")), "import")
+                .exitedWith(0);
         assertThat(node.queue(name + ".dead", PayloadCodec.raw()).size()).isEqualTo(1);
     }
 
@@ -272,8 +266,7 @@ class MessageFidelityTest extends ProxiedNodeFixture {
         queue.send("c", SendOptions.none().priority(7).name("offer"));
 
         assertThat(run("peek", name, "--json=false").out()).contains("PRIORITY").containsPattern(" 7 +offer +c");
-        await().atMost(WAIT)
-                .untilAsserted(() -> assertThat(run("list", "--json=false").out())
-                        .containsPattern(name + " .* 1 blocked, held back by maxLeased=1"));
+        await().untilAsserted(() -> assertThat(run("list", "--json=false").out())
+                .containsPattern(name + " .* 1 blocked, held back by maxLeased=1"));
     }
 }

@@ -47,11 +47,11 @@ class MovedDeadLettersTest extends ProxiedNodeFixture {
         long before = parked.size();
         source.send(payload, SendOptions.none().key(payload));
         source.leaseAsync(WAIT).join().reject(error);
-        await().pollDelay(Duration.ZERO).atMost(WAIT).until(() -> parked.size() == before + 1);
+        await().pollDelay(Duration.ZERO).until(() -> parked.size() == before + 1);
     }
 
     private List<String> parked() {
-        return parked.browse(9).stream().map(Message::payload).toList();
+        return stored(parked.name());
     }
 
     private String idOf(String payload) {
@@ -97,12 +97,12 @@ class MovedDeadLettersTest extends ProxiedNodeFixture {
     void oneIsFoundByItsIdInTheSource() {
         String text = name + " " + queue.send("c") + " ";
         queue.leaseAsync(WAIT).join().reject("no");
-        await().atMost(WAIT).until(() -> parked.size() == 5);
+        await().until(() -> parked.size() == 5);
 
-        CommandRun lookup = run("search", name, "--id=" + text.split(" ")[1]);
-
-        assertThat(lookup.code()).isEqualTo(CommandFailure.NOT_FOUND);
-        assertThat(lookup.err()).contains("queue search " + name + " --moved '" + text + "'");
+        assertThat(run("search", name, "--id=" + text.split(" ")[1])
+                        .exitedWith(CommandFailure.NOT_FOUND)
+                        .err())
+                .contains("queue search " + name + " --moved '" + text + "'");
         assertThat(run("search", name, "--moved", text).lines())
                 .singleElement()
                 .asString()
@@ -124,11 +124,10 @@ class MovedDeadLettersTest extends ProxiedNodeFixture {
 
     @Test
     void aQueueIsNotReportedForTheDeadLettersOfAnother() {
-        assertThat(run("redrive", name).code()).isZero();
+        run("redrive", name).exitedWith(0);
 
-        await().atMost(WAIT)
-                .untilAsserted(() ->
-                        assertThat(run("status").err()).contains("the dead-letter queue of " + other.name() + "."));
+        await().untilAsserted(() ->
+                assertThat(run("status").err()).contains("the dead-letter queue of " + other.name() + "."));
     }
 
     /** A script would take the ids of the dead-letter queue for those of this queue. */
@@ -165,10 +164,10 @@ class MovedDeadLettersTest extends ProxiedNodeFixture {
 
     @Test
     void aRedriveOfTheDeadLetterQueueNamesItsSources() {
-        CommandRun run = run("redrive", parked.name());
-
-        assertThat(run.code()).isEqualTo(CommandFailure.NOT_FOUND);
-        assertThat(run.err()).contains("\"queue redrive " + name + "\"", other.name());
+        assertThat(run("redrive", parked.name())
+                        .exitedWith(CommandFailure.NOT_FOUND)
+                        .err())
+                .contains("\"queue redrive " + name + "\"", other.name());
         assertThat(parked()).hasSize(4);
     }
 
@@ -176,11 +175,9 @@ class MovedDeadLettersTest extends ProxiedNodeFixture {
     void aFullQueueLosesNothing() {
         queue.configure(settings -> settings.maxMessages(2));
 
-        assertThat(run("redrive", name, "--detach").code()).isZero();
-        await().atMost(WAIT)
-                .untilAsserted(() -> assertThat(
-                                run("redrive", name, "--list", "--json=false").out())
-                        .contains("waiting", "is full"));
+        run("redrive", name, "--detach").exitedWith(0);
+        await().untilAsserted(() ->
+                assertThat(run("redrive", name, "--list", "--json=false").out()).contains("waiting", "is full"));
         assertThat(run("redrive", name, "--cancel=1").out()).contains("\"cancelled\"", "\"redriven\":2");
 
         assertThat(stored()).containsExactly("a1", "b");
@@ -189,17 +186,11 @@ class MovedDeadLettersTest extends ProxiedNodeFixture {
 
     @Test
     void theyAreEditedRequeuedAndDeletedById() throws IOException {
-        assertThat(runWithStdin(List.of("x"), "edit", name, idOf("foreign"), "--moved")
-                        .code())
-                .isEqualTo(CommandFailure.NOT_FOUND);
-        assertThat(run("dead", name, "--moved", "--delete=" + idOf("foreign"), "--yes")
-                        .code())
-                .isEqualTo(CommandFailure.NOT_FOUND);
+        runWithStdin(List.of("x"), "edit", name, idOf("foreign"), "--moved").exitedWith(CommandFailure.NOT_FOUND);
+        run("dead", name, "--moved", "--delete=" + idOf("foreign"), "--yes").exitedWith(CommandFailure.NOT_FOUND);
 
-        assertThat(runWithStdin(List.of("fixed"), "edit", name, idOf("b"), "--moved")
-                        .code())
-                .isZero();
-        assertThat(run("requeue", name, idOf("a2"), "--moved").code()).isZero();
+        runWithStdin(List.of("fixed"), "edit", name, idOf("b"), "--moved").exitedWith(0);
+        run("requeue", name, idOf("a2"), "--moved").exitedWith(0);
         assertThat(run("errors", name, "--yes", "--delete=" + mostFrequentError())
                         .out())
                 .contains("\"deleted\":1");
@@ -217,7 +208,7 @@ class MovedDeadLettersTest extends ProxiedNodeFixture {
         fail(queue, "small", "no customer 9");
 
         assertThat(run("errors", name).out()).contains("\"no customer #\",\"count\":3");
-        await().atMost(WAIT).untilAsserted(() -> assertThat(run("status").err()).contains("larger than its maxBytes"));
+        await().untilAsserted(() -> assertThat(run("status").err()).contains("larger than its maxBytes"));
     }
 
     @Test
@@ -228,7 +219,7 @@ class MovedDeadLettersTest extends ProxiedNodeFixture {
             queue.send(payload);
             queue.leaseAsync(WAIT).join().reject("no customer 8");
         }
-        await().atMost(WAIT).until(() -> parked.size() == 7);
+        await().until(() -> parked.size() == 7);
 
         assertThat(run("requeue", name, "--moved").out()).contains("\"requeued\":6");
 
@@ -240,7 +231,7 @@ class MovedDeadLettersTest extends ProxiedNodeFixture {
 
     @Test
     void oneErrorIsRedrivenToAnotherQueue() throws IOException {
-        assertThat(run("redrive", name, "--moved=false").code()).isEqualTo(CommandFailure.NOT_FOUND);
+        run("redrive", name, "--moved=false").exitedWith(CommandFailure.NOT_FOUND);
         assertThat(run("redrive", name, "--error=" + mostFrequentError(), "--to=" + other.name(), "--rate=100/s")
                         .out())
                 .contains("\"completed\"", "\"rate\":100", "\"redriven\":2");
@@ -251,26 +242,20 @@ class MovedDeadLettersTest extends ProxiedNodeFixture {
 
     @Test
     void anImpossibleRedriveIsExplained() {
-        Map.of(
-                        "--to=missing",
-                        "there is no queue missing",
-                        "--to=" + parked.name(),
-                        "where the messages are",
-                        "--error=HTTP 503",
-                        "queue errors",
-                        "--rate=fast",
-                        "rate",
-                        "--ids=1,x",
-                        "ids",
-                        "--cancel=7",
-                        "no running or recent redrive 7")
+        Map.ofEntries(
+                        Map.entry("--to=missing", "there is no queue missing"),
+                        Map.entry("--to=" + parked.name(), "where the messages are"),
+                        Map.entry("--error=HTTP 503", "queue errors"),
+                        Map.entry("--rate=fast", "rate"),
+                        Map.entry("--ids=1,x", "ids"),
+                        Map.entry("--cancel=7", "no running or recent redrive 7"))
                 .forEach((option, reason) -> {
                     CommandRun run = run("redrive", name, option);
                     assertThat(run.code()).isNotZero();
                     assertThat(run.err()).contains(reason);
                 });
-        assertThat(run("redrive", name, "--list").code()).isEqualTo(CommandFailure.NOT_FOUND);
-        assertThat(run("redrive", "missing").code()).isEqualTo(CommandFailure.NOT_FOUND);
+        run("redrive", name, "--list").exitedWith(CommandFailure.NOT_FOUND);
+        run("redrive", "missing").exitedWith(CommandFailure.NOT_FOUND);
     }
 
     @Test
@@ -283,7 +268,7 @@ class MovedDeadLettersTest extends ProxiedNodeFixture {
                 var unused = queue.settleAsync(List.of(delivery.receipt()), Settlement.reject(error));
             }
         }
-        await().atMost(WAIT).until(() -> parked.size() == 4 + unique + 50);
+        await().until(() -> parked.size() == 4 + unique + 50);
 
         CommandRun run = run("errors", name);
 
@@ -297,7 +282,7 @@ class MovedDeadLettersTest extends ProxiedNodeFixture {
             queue.send("m");
             queue.leaseAsync(WAIT).join().reject("can't find '" + key + "'");
         }
-        await().atMost(WAIT).until(() -> parked.size() == 24);
+        await().until(() -> parked.size() == 24);
         assertThat(run("errors", name).lines()).hasSize(22);
 
         fail(queue, "m", "can't find 'O'Neill'");
@@ -327,7 +312,7 @@ class MovedDeadLettersTest extends ProxiedNodeFixture {
         injectFaults(containing("POST /queues/" + name + "/redrives"), request -> proxyResponse(503, "upgrade"));
         queue.send("a");
 
-        assertThat(run("redrive", name).code()).isEqualTo(1);
+        run("redrive", name).exitedWith(1);
 
         assertThat(queue.deadLetters().redrives()).isEmpty();
     }

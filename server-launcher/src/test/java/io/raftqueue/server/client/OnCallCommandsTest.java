@@ -50,9 +50,8 @@ class OnCallCommandsTest {
     }
 
     private void work(String script) {
-        CommandRun work =
-                CommandRun.against(http.address(), "work", "orders", "--until-empty", "--", "sh", "-c", script);
-        assertThat(work.code()).as(work.toString()).isZero();
+        CommandRun.against(http.address(), "work", "orders", "--until-empty", "--", "sh", "-c", script)
+                .exitedWith(0);
     }
 
     private void deadLetter(String error) {
@@ -85,9 +84,9 @@ class OnCallCommandsTest {
         assertThat(queue("search orders --id=1 --json=false").out())
                 .containsPattern("error +boom\\R +at a.B.c")
                 .doesNotContain("\u001b");
-        assertThat(queue("search orders A-18").code()).isEqualTo(3);
-        assertThat(queue("search orders --id=3").code()).isEqualTo(3);
-        assertThat(queue("search orders").code()).isEqualTo(2);
+        queue("search orders A-18").exitedWith(3);
+        queue("search orders --id=3").exitedWith(3);
+        queue("search orders").exitedWith(2);
     }
 
     @Test
@@ -105,8 +104,8 @@ class OnCallCommandsTest {
         orders.sendAll(List.of("first", "second"));
         failForAnHour("database 1 is down");
         failForAnHour("database 2 is down");
-        assertThat(queue("set orders paused=true").code()).isZero();
-        assertThat(queue("release orders 1").code()).isZero();
+        queue("set orders paused=true").exitedWith(0);
+        queue("release orders 1").exitedWith(0);
 
         assertThat(queue("errors orders --state=ready,delayed --json").out()).contains("\"count\":2");
         assertThat(queue("errors orders").err()).contains("--state=ready,delayed");
@@ -137,7 +136,7 @@ class OnCallCommandsTest {
             root.initCause(failure);
             throw failure;
         })) {
-            await().atMost(TIMEOUT).until(() -> orders.deadLetters().size() == 1);
+            await().until(() -> orders.deadLetters().size() == 1);
         }
 
         assertThat(orders.deadLetters().browse(1))
@@ -174,11 +173,11 @@ class OnCallCommandsTest {
                 .as("without --yes")
                 .isEqualTo(2);
         assertThat(queue("errors orders --json --requeue=" + id).lines()).containsExactly("{\"requeued\":2}");
-        assertThat(queue("errors orders --yes --delete=" + id).code()).isEqualTo(3);
+        queue("errors orders --yes --delete=" + id).exitedWith(3);
         assertThat(queue("dead orders --json --yes --delete=1,2,4").lines()).containsExactly("{\"deleted\":2}");
         assertThat(queue("dead orders --json --requeue=5").lines()).containsExactly("{\"requeued\":1}");
         assertThat(orders.size()).isEqualTo(3);
-        assertThat(queue("errors orders").code()).isEqualTo(3);
+        queue("errors orders").exitedWith(3);
     }
 
     private String firstProblem() {
@@ -186,15 +185,14 @@ class OnCallCommandsTest {
     }
 
     private String awaitProblem(String start) {
-        return await().atMost(TIMEOUT).until(this::firstProblem, line -> line.startsWith("! " + start));
+        return await().until(this::firstProblem, line -> line.startsWith("! " + start));
     }
 
     /** Runs the commands that the line advises. */
     private void follow(String line, String command) {
         var advice = Pattern.compile("\"queue (" + command + " [^\"]*)\"").matcher(line);
         assertThat(advice.find()).as(line).isTrue();
-        CommandRun run = queue(advice.group(1) + (command.equals("remove") ? " --yes" : ""));
-        assertThat(run.code()).as(run.toString()).isZero();
+        queue(advice.group(1) + (command.equals("remove") ? " --yes" : "")).exitedWith(0);
     }
 
     private void failForAnHour(String error) {
@@ -216,7 +214,7 @@ class OnCallCommandsTest {
         follow(problem, "remove");
 
         assertThat(orders.leaseAsync(TIMEOUT).join().payload()).isEqualTo("second");
-        await().atMost(TIMEOUT).until(() -> firstProblem().isEmpty());
+        await().until(() -> firstProblem().isEmpty());
     }
 
     @Test
@@ -253,7 +251,7 @@ class OnCallCommandsTest {
         }
         orders.configure(settings -> settings.paused(true));
 
-        follow(await().atMost(TIMEOUT).until(this::firstProblem, line -> line.contains("Then resume")), "set");
+        follow(await().until(this::firstProblem, line -> line.contains("Then resume")), "set");
 
         assertThat(node.queueStats("orders").settings().paused()).isFalse();
     }

@@ -97,7 +97,6 @@ class OptionsInTransitTest {
 
     private static void play(Path directory, Stream<Transit> transits, List<String> toImport) {
         ExecutorService threads = Executors.newFixedThreadPool(16);
-        InputStream stdin = System.in;
         try (RaftNode node = start(directory);
                 HttpAdapter http =
                         HttpAdapter.builder(node).address("127.0.0.1:0").start()) {
@@ -107,13 +106,11 @@ class OptionsInTransitTest {
                     .toList()
                     .forEach(CompletableFuture::join);
             if (!toImport.isEmpty()) {
-                System.setIn(
-                        new ByteArrayInputStream(String.join("\n", toImport).getBytes(UTF_8)));
-                CommandRun imported = CommandRun.queue(environment, "import", "--settings");
-                assertThat(imported.code()).as(imported.err()).isZero();
+                var stdin = new ByteArrayInputStream(String.join("\n", toImport).getBytes(UTF_8));
+                CommandRun.withStdin(stdin, http.address(), "import", "--settings")
+                        .exitedWith(0);
             }
         } finally {
-            System.setIn(stdin);
             threads.shutdownNow();
         }
     }

@@ -28,9 +28,7 @@ class OutcomeCommandsTest extends ProxiedNodeFixture {
     }
 
     private CommandRun exiting(int code, String... arguments) {
-        CommandRun run = run(arguments);
-        assertThat(run.code()).as(run.err()).isEqualTo(code);
-        return run;
+        return run(arguments).exitedWith(code);
     }
 
     @Test

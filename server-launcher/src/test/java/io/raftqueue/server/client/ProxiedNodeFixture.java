@@ -3,6 +3,7 @@ package io.raftqueue.server.client;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.SendOptions;
 import io.raftqueue.codec.EncodedMessage;
@@ -20,8 +21,10 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.Socket;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -187,6 +190,25 @@ public abstract class ProxiedNodeFixture extends ServedNodeFixture {
 
     CommandRun run(String... arguments) {
         return CommandRun.against(address().toString(), arguments);
+    }
+
+    /** Runs {@code queue work --until-empty} on the queue. The shell script gets the files as its arguments. */
+    CommandRun work(List<String> options, String script, Path... files) {
+        var line = new ArrayList<>(List.of("work", name, "--until-empty"));
+        line.addAll(options);
+        line.addAll(List.of("--", "sh", "-c", script));
+        List.of(files).forEach(file -> line.add(file.toString()));
+        return run(line.toArray(String[]::new));
+    }
+
+    /** Starts another node, which the caller closes. */
+    static RaftNode standalone(Path directory) {
+        return RaftNode.builder().directory(directory).standalone().start();
+    }
+
+    /** Returns a line of an export. */
+    static String line(String queue, String state, String fields) {
+        return "{\"queue\":\"" + queue + "\",\"state\":\"" + state + "\",\"id\":\"1\"," + fields + "}";
     }
 
     CommandRun runWithStdin(List<String> lines, String... arguments) {

@@ -3,7 +3,6 @@ package io.raftqueue.server.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftqueue.Message;
 import io.raftqueue.MessageState;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.SendOptions;
@@ -51,7 +50,7 @@ class RealNetworksTest extends ProxiedNodeFixture {
             return response;
         });
 
-        assertThat(run("work", name, "--until-empty", "--", "true").code()).isZero();
+        run("work", name, "--until-empty", "--", "true").exitedWith(0);
 
         assertThat(node.queueStats(name).acked()).isEqualTo(1);
     }
@@ -74,7 +73,7 @@ class RealNetworksTest extends ProxiedNodeFixture {
             return response;
         });
 
-        assertThat(run("work", name, "--until-empty", "--", "true").code()).isZero();
+        run("work", name, "--until-empty", "--", "true").exitedWith(0);
 
         assertThat(node.queueStats(name).acked()).isEqualTo(4);
         // A stall can still cost a download, but not one after each of the three acks.
@@ -86,7 +85,7 @@ class RealNetworksTest extends ProxiedNodeFixture {
         queue.send("a");
         injectFaults(applying(DeliveryCommand.Lease.class), ProxiedNodeFixture::dropResponse);
 
-        assertThat(run("work", name, "--until-empty", "--", "true").code()).isZero();
+        run("work", name, "--until-empty", "--", "true").exitedWith(0);
 
         assertThat(node.queueStats(name).acked()).isEqualTo(1);
     }
@@ -114,18 +113,11 @@ class RealNetworksTest extends ProxiedNodeFixture {
             return response;
         });
 
-        var work = CompletableFuture.supplyAsync(() -> run(
-                "work",
-                name,
-                "--parallel=200",
-                "--lease=12s",
-                "--until-empty",
-                "--",
-                "sh",
-                "-c",
+        var work = CompletableFuture.supplyAsync(() -> work(
+                List.of("--parallel=200", "--lease=12s"),
                 "echo $MESSAGE_ID >> \"$0\"; while [ -e \"$1\" ]; do sleep 1; done",
-                runs.toString(),
-                busy.toString()));
+                runs,
+                busy));
         try {
             await().atMost(Duration.ofSeconds(45))
                     .untilAsserted(() ->
@@ -146,16 +138,8 @@ class RealNetworksTest extends ProxiedNodeFixture {
         queue.configure(settings -> settings.lease(Duration.ofSeconds(1)));
         queue.send("a");
         Path done = directory.resolve("done");
-        var work = CompletableFuture.supplyAsync(() -> run(
-                "work",
-                name,
-                "--lease=2h",
-                "--until-empty",
-                "--",
-                "sh",
-                "-c",
-                "until [ -e \"$0\" ]; do sleep 0.1; done",
-                done.toString()));
+        var work = CompletableFuture.supplyAsync(
+                () -> work(List.of("--lease=2h"), "until [ -e \"$0\" ]; do sleep 0.1; done", done));
 
         try {
             var leased = await().atMost(Duration.ofSeconds(30))
@@ -176,9 +160,7 @@ class RealNetworksTest extends ProxiedNodeFixture {
         try (var frozen = StubServer.withRule((connection, request) -> StubServer.NO_RESPONSE)) {
             String servers = " --server=" + frozen.address() + "," + address();
 
-            CommandRun result = run((line.formatted(name) + servers).split(" "));
-
-            assertThat(result.code()).as(result.toString()).isZero();
+            run((line.formatted(name) + servers).split(" ")).exitedWith(0);
         }
     }
 
@@ -223,9 +205,7 @@ class RealNetworksTest extends ProxiedNodeFixture {
         assertThat(run("move", name, name + "-to").lines()).containsExactly("{\"moved\":300}");
 
         assertThat(requests).hasValueLessThan(150);
-        assertThat(node.queue(name + "-to", PayloadCodec.string()).browse(999))
-                .extracting(Message::payload)
-                .isEqualTo(numbers(300));
+        assertThat(stored(name + "-to")).isEqualTo(numbers(300));
     }
 
     /** The third message would fit, but must not overtake the second. */
@@ -238,6 +218,6 @@ class RealNetworksTest extends ProxiedNodeFixture {
         assertThat(run("move", name, to.name(), "--max=3").err()).startsWith("1 messages were moved, the rest remain");
 
         assertThat(stored()).containsExactly("too long", "c");
-        assertThat(to.browse(9)).extracting(Message::payload).containsExactly("a");
+        assertThat(stored(to.name())).containsExactly("a");
     }
 }

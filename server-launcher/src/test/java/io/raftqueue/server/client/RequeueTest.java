@@ -54,10 +54,8 @@ class RequeueTest extends ProxiedNodeFixture {
         };
         injectFaults(applying(DeliveryCommand.Requeue.class), allFail, allFail, allFail, allFail);
 
-        CommandRun requeued = run("requeue", name);
-
-        assertThat(requeued.code()).isEqualTo(1);
-        assertThat(requeued.err()).startsWith("4000 messages were requeued, but they fail again immediately");
+        assertThat(run("requeue", name).exitedWith(1).err())
+                .startsWith("4000 messages were requeued, but they fail again immediately");
     }
 
     @Test
@@ -65,8 +63,6 @@ class RequeueTest extends ProxiedNodeFixture {
         queue.sendAll(numbers(1_001));
         rejectReady();
         injectFaults(applying(DeliveryCommand.Requeue.class), ProxiedNodeFixture::forward, ProxiedNodeFixture::forbid);
-        CommandRun requeued = run("requeue", name);
-        assertThat(requeued.code()).isEqualTo(1);
-        assertThat(requeued.err()).startsWith("1000 messages were requeued");
+        assertThat(run("requeue", name).exitedWith(1).err()).startsWith("1000 messages were requeued");
     }
 }

@@ -74,8 +74,7 @@ class SavedFilesTest extends ProxiedNodeFixture {
     void wholeIsNeverDecoded() throws IOException {
         byte[] utf16 = "\uFEFFa\r\n".getBytes(StandardCharsets.UTF_16LE);
 
-        assertThat(run(utf16, "send", name, "--whole", "--encoding=UTF-16").code())
-                .isEqualTo(2);
+        run(utf16, "send", name, "--whole", "--encoding=UTF-16").exitedWith(2);
         assertThat(run(utf16, "send", name, "--whole").err()).contains("UTF-16LE");
         assertThat(node.queue(name, PayloadCodec.bytes()).browse(9))
                 .extracting(Message::payload)
@@ -143,7 +142,7 @@ class SavedFilesTest extends ProxiedNodeFixture {
                 "{\"all\":[\n{\"a\":1},\n{\"a\":2}\n]}",
             })
     void importStoresNoFragment(String text) {
-        assertThat(imported(text).code()).isEqualTo(1);
+        imported(text).exitedWith(1);
         assertThat(stored()).isEmpty();
     }
 
@@ -191,10 +190,8 @@ class SavedFilesTest extends ProxiedNodeFixture {
         };
         var stdin = new SequenceInputStream(new ByteArrayInputStream("7\n".getBytes(UTF_8)), endless);
 
-        CommandRun result = runWithStdin(stdin, command, target(command));
-
-        assertThat(result.code()).isEqualTo(1);
-        assertThat(result.err()).contains("line 2 is longer than");
+        assertThat(runWithStdin(stdin, command, target(command)).exitedWith(1).err())
+                .contains("line 2 is longer than");
         assertThat(stored()).containsExactly("7");
     }
 

@@ -45,9 +45,7 @@ class TenantCommandsTest extends ProxiedNodeFixture {
         usePlainRoutes(plainRoutes);
         String odd = "a/b ü&?%";
         run("set", name, "tenantMaxMessages=2");
-        assertThat(runWithStdin(List.of("1", "2"), "send", name, "--tenant=" + odd)
-                        .code())
-                .isZero();
+        runWithStdin(List.of("1", "2"), "send", name, "--tenant=" + odd).exitedWith(0);
         run("send", name, "3", "--tenant=small");
         run("send", name, "4");
 
@@ -74,11 +72,11 @@ class TenantCommandsTest extends ProxiedNodeFixture {
         assertThat(unconfirmed.err()).contains("2 messages of tenant " + odd, "--yes");
         assertThat(run("purge", name, "--tenant=" + odd, "--yes", "--json").lines())
                 .containsExactly("{\"purged\":2}");
-        assertThat(run("purge", name, "--tenant=" + odd).code()).isEqualTo(3);
+        run("purge", name, "--tenant=" + odd).exitedWith(3);
         assertThat(stored()).containsExactly("3", "4");
 
         assertThat(run("receive", name, "--max=2", "--json").out()).containsOnlyOnce("\"tenant\":\"small\"");
-        assertThat(run("tenants", name).code()).isEqualTo(3);
+        run("tenants", name).exitedWith(3);
     }
 
     @Test
@@ -135,16 +133,14 @@ class TenantCommandsTest extends ProxiedNodeFixture {
     void anImportKeepsTenantsBeyondTheirLimit(@TempDir Path directory) throws IOException, InterruptedException {
         Map<String, String> settings = Map.of(
                 "tenantMaxLeased", "2", "tenantRateLimit", "5/s", "tenantMaxMessages", "1", "fairReceives", "true");
-        try (RaftNode old = RaftNode.builder().directory(directory).standalone().start()) {
+        try (RaftNode old = standalone(directory)) {
             RaftQueue<String> source = old.queue(name, PayloadCodec.string());
             source.sendAll(List.of("a", "b"), payload -> ACME);
             old.queue(name, PayloadCodec.raw()).send(WITH_SQS_GROUP);
             source.changeSettings(settings);
         }
 
-        CommandRun imported = runWithStdin(ExportImportTest.export(directory), "import", "--settings");
-
-        assertThat(imported.code()).as(imported.err()).isZero();
+        runWithStdin(ExportImportTest.export(directory), "import", "--settings").exitedWith(0);
         assertThat(queue.settings()).containsAllEntriesOf(settings);
         assertThat(queue.browse(9))
                 .map(message -> message.payload() + " " + message.tenant())

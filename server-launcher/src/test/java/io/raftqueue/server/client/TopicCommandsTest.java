@@ -25,9 +25,7 @@ class TopicCommandsTest extends ProxiedNodeFixture {
     private final String emails = name + "-emails";
 
     private CommandRun succeed(String... arguments) {
-        CommandRun run = run(arguments);
-        assertThat(run.code()).as(run.err()).isZero();
-        return run;
+        return run(arguments).exitedWith(0);
     }
 
     @Test
@@ -53,18 +51,18 @@ class TopicCommandsTest extends ProxiedNodeFixture {
 
         assertThat(run("unsubscribe", name, billing).err()).contains("--yes");
         succeed("unsubscribe", name, billing, "--yes");
-        assertThat(run("unsubscribe", name, billing, "--yes").code()).isEqualTo(3);
+        run("unsubscribe", name, billing, "--yes").exitedWith(3);
         succeed("unsubscribe", name, emails, "--yes");
-        assertThat(run("subscriptions", name).code()).isEqualTo(3);
+        run("subscriptions", name).exitedWith(3);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", ";", "type", "type=a*b", "{\"type\":[]}", "{type:paid}"})
     void aBadFilterChangesNothing(String filter) {
-        CommandRun refused = run("subscribe", name, billing, "--filter=" + filter);
-
-        assertThat(refused.code()).isEqualTo(2);
-        assertThat(refused.err()).contains("--filter");
+        assertThat(run("subscribe", name, billing, "--filter=" + filter)
+                        .exitedWith(2)
+                        .err())
+                .contains("--filter");
         assertThat(node.queueStats(name)).isNull();
     }
 
@@ -85,7 +83,7 @@ class TopicCommandsTest extends ProxiedNodeFixture {
         assertThat(succeed("move", name, name, "--json").out()).contains("{\"moved\":4}");
         assertThat(stored(billing)).containsExactly("own", "a", "b", "c", "d");
         assertThat(stored(emails)).containsExactly("a", "b", "c", "d");
-        assertThat(run("move", name, name).code()).isEqualTo(3);
+        run("move", name, name).exitedWith(3);
     }
 
     @Test
@@ -131,7 +129,7 @@ class TopicCommandsTest extends ProxiedNodeFixture {
         List<Subscription> subscriptions = List.of(
                 Subscription.of(billing).where("type", "a,b").whereAbsent("type"),
                 Subscription.of(emails).dropWhenFull(true));
-        try (RaftNode old = RaftNode.builder().directory(directory).standalone().start()) {
+        try (RaftNode old = standalone(directory)) {
             RaftQueue<String> topic = old.queue(name, PayloadCodec.string());
             topic.send("held");
             topic.convertToTopic(subscriptions);
@@ -141,9 +139,7 @@ class TopicCommandsTest extends ProxiedNodeFixture {
         }
         List<String> export = ExportImportTest.export(directory);
 
-        CommandRun imported = runWithStdin(export, "import", "--settings");
-
-        assertThat(imported.code()).as(imported.err()).isZero();
+        runWithStdin(export, "import", "--settings").exitedWith(0);
         assertThat(queue.subscriptions()).map(SubscriptionStatus::subscription).isEqualTo(subscriptions);
         assertThat(runWithStdin(export, "import", "--settings").err()).contains("is a topic here", "--to=" + name);
         assertThat(stored()).containsExactly("held");
@@ -165,8 +161,7 @@ class TopicCommandsTest extends ProxiedNodeFixture {
                 .toList();
 
         for (int attempt = 0; attempt < 2; attempt++) {
-            CommandRun imported = runWithStdin(lines, "import", "--to=" + name);
-            assertThat(imported.code()).as(imported.err()).isZero();
+            runWithStdin(lines, "import", "--to=" + name).exitedWith(0);
         }
         assertThat(stored(billing)).isEqualTo(numbers(40));
     }

@@ -63,18 +63,12 @@ import org.junit.jupiter.params.provider.MethodSource;
 class SameAccessEverywhereTest {
     /** All may browse, because JMX shows a client nothing else. The queues under test start with "shop". */
     private static final Map<String, String> GRANTS = Map.of(
-            "reader",
-            "browse",
-            "sender",
-            "browse; send shop*",
-            "worker",
-            "browse; receive shop*",
-            "stranger",
-            "browse; admin payroll",
-            "shop",
-            "browse; admin shop*",
-            "ops",
-            "admin");
+            "reader", "browse",
+            "sender", "browse; send shop*",
+            "worker", "browse; receive shop*",
+            "stranger", "browse; admin payroll",
+            "shop", "browse; admin shop*",
+            "ops", "admin");
 
     private static final Set<String> SENDERS = Set.of("sender", "shop", "ops");
     private static final Set<String> WORKERS = Set.of("worker", "shop", "ops");
@@ -116,7 +110,7 @@ class SameAccessEverywhereTest {
             holder = local(target);
             holder.configure(settings -> settings);
             queue.configure(settings -> settings.deadLetterQueue(target));
-            await().atMost(WAIT).until(() -> holder.size() == 1);
+            await().until(() -> holder.size() == 1);
         }
 
         long redriveId() {
@@ -135,6 +129,13 @@ class SameAccessEverywhereTest {
                     .replace("$queue", name)
                     .replace("$receipt", receipt)
                     .replace('\'', '"');
+        }
+
+        Object fillArgument(Object argument) {
+            if (argument instanceof Character message) {
+                return id(message);
+            }
+            return argument instanceof String text ? fill(text) : argument;
         }
 
         /** Returns the messages, as in "a:dead", the settings, as in "lease=1h", and the ended redrives. */
@@ -229,17 +230,11 @@ class SameAccessEverywhereTest {
 
         /** A character stands for the ID of that message. */
         Row jmx(String operation, Object... arguments) {
-            return through(
-                    "JMX " + operation,
-                    (client, subject) -> server.jmx(
-                            client,
-                            server.bean(subject.name),
-                            operation,
-                            Stream.of(arguments)
-                                    .map(each -> each instanceof Character message
-                                            ? (Object) subject.id(message)
-                                            : each instanceof String text ? subject.fill(text) : each)
-                                    .toArray()));
+            return through("JMX " + operation, (client, subject) -> {
+                Object[] filled =
+                        Stream.of(arguments).map(subject::fillArgument).toArray();
+                return server.jmx(client, server.bean(subject.name), operation, filled);
+            });
         }
 
         Row sqs(String action, String fields) {
@@ -604,8 +599,7 @@ class SameAccessEverywhereTest {
                         .as(description)
                         .isEqualTo(allowed ? row.outcome : Outcome.DENIED);
 
-                await().atMost(WAIT)
-                        .pollDelay(Duration.ZERO)
+                await().pollDelay(Duration.ZERO)
                         .untilAsserted(() -> assertThat(subject.changesSince(before))
                                 .as(description)
                                 .isEqualTo(allowed ? row.changes : ""));
@@ -669,6 +663,10 @@ class SameAccessEverywhereTest {
         }
     }
 
+    private static List<String> jmxLines(LoggedLines audit) {
+        return audit.drain().stream().filter(line -> line.contains("JMX")).toList();
+    }
+
     private static boolean isAdministrative(Row row) {
         return Stream.concat(sending(), receiving()).noneMatch(other -> other.title.equals(row.title));
     }
@@ -712,29 +710,27 @@ class SameAccessEverywhereTest {
         // Other tests subscribe payroll to topics, which list their subscribers.
         local("payroll-dead").configure(settings -> settings);
         queue.configure(settings -> settings.deadLetterQueue("payroll-dead"));
-        await().atMost(WAIT).until(() -> server.node.queueStats(queue.name()).dead() == 0);
+        await().until(() -> server.node.queueStats(queue.name()).dead() == 0);
         String path = "/queues/" + queue.name();
 
         for (String route : List.of("/errors?moved=true", "/messages:search?moved=true")) {
             assertThat(server.http("shop-only", "GET " + path + route)).isEqualTo(Outcome.DENIED);
             assertThat(server.http("reader", "GET " + path + route)).isEqualTo(Outcome.SERVED);
         }
-        for (var expected :
-                Map.of("shop-only", Outcome.DENIED, "reader", Outcome.SERVED).entrySet()) {
-            assertThat(server.jmx(expected.getKey(), server.bean(queue.name()), "browseDeadMoved", 9))
-                    .isEqualTo(expected.getValue());
-            assertThat(server.jmx(expected.getKey(), server.bean(queue.name()), "errors"))
-                    .isEqualTo(expected.getValue());
-            assertThat(server.jmx(expected.getKey(), server.bean(queue.name()), "browseByError", "0".repeat(12), 9))
-                    .isEqualTo(expected.getValue());
-            assertThat(server.java(
-                            expected.getKey(),
-                            client -> client.queue(queue.name(), PayloadCodec.string())
-                                    .deadLetters()
-                                    .browseMoved(9)))
-                    .isEqualTo(expected.getValue());
+        var bean = server.bean(queue.name());
+        for (String client : List.of("shop-only", "reader")) {
+            assertThat(List.of(
+                            server.jmx(client, bean, "browseDeadMoved", 9),
+                            server.jmx(client, bean, "errors"),
+                            server.jmx(client, bean, "browseByError", "0".repeat(12), 9),
+                            server.java(
+                                    client,
+                                    remote -> remote.queue(queue.name(), PayloadCodec.string())
+                                            .deadLetters()
+                                            .browseMoved(9))))
+                    .containsOnly(client.equals("reader") ? Outcome.SERVED : Outcome.DENIED);
         }
-        assertThat(server.jmx("reader", server.bean(queue.name()), "redrives")).isEqualTo(Outcome.SERVED);
+        assertThat(server.jmx("reader", bean, "redrives")).isEqualTo(Outcome.SERVED);
         for (String route : List.of(
                 "/redrives?all=true&moved=true",
                 "/dead-letters:delete?all=true&moved=true",
@@ -756,9 +752,8 @@ class SameAccessEverywhereTest {
                 .hasMessageContaining("needs role browse for queue hr-");
         assertThat(restricted.getAttributes(bean, new String[] {"DeadMoved", "Dead"}, null))
                 .containsExactly(new Attribute("Dead", 0L));
-        await().atMost(WAIT)
-                .untilAsserted(() -> assertThat(server.connect("reader").getAttribute(bean, "DeadMoved", null))
-                        .isEqualTo(1L));
+        await().untilAsserted(() -> assertThat(server.connect("reader").getAttribute(bean, "DeadMoved", null))
+                .isEqualTo(1L));
         assertThat((String) server.connect("reader").getAttribute(bean, "ActiveProblems", null))
                 .contains("1 dead letter in");
         assertThat((String) restricted.getAttribute(bean, "ActiveProblems", null))
@@ -776,8 +771,7 @@ class SameAccessEverywhereTest {
                     .isInstanceOf(SecurityException.class);
             assertThatThrownBy(() -> connection.unregisterMBean(memory, null)).isInstanceOf(SecurityException.class);
 
-            assertThat(audit.drain())
-                    .filteredOn(line -> line.contains("JMX"))
+            assertThat(jmxLines(audit))
                     .satisfiesExactly(
                             line -> assertThat(line)
                                     .endsWith(
@@ -796,8 +790,7 @@ class SameAccessEverywhereTest {
             server.jmx("ops", bean, "send", "confidential");
             server.jmx("ops", server.bean(null), "deleteQueue", "no name");
 
-            assertThat(audit.drain())
-                    .filteredOn(line -> line.contains("JMX"))
+            assertThat(jmxLines(audit))
                     .satisfiesExactly(
                             line -> assertThat(line).endsWith("with [deadLetterQueue, missing] failed"),
                             line -> assertThat(line).endsWith("JMX send of " + bean),
@@ -822,8 +815,7 @@ class SameAccessEverywhereTest {
                         .isInstanceOf(SecurityException.class);
             }
 
-            assertThat(audit.drain())
-                    .filteredOn(line -> line.contains("JMX"))
+            assertThat(jmxLines(audit))
                     .singleElement()
                     .asString()
                     .endsWith("ops from here: JMX refused: the token of ops was revoked");
@@ -841,10 +833,7 @@ class SameAccessEverywhereTest {
                     .isInstanceOf(InstanceNotFoundException.class);
             server.jmx("ops", ObjectName.getInstance("java.lang:type=Memory"), "gc");
 
-            assertThat(audit.drain())
-                    .filteredOn(line -> line.contains("JMX"))
-                    .hasSize(2)
-                    .allMatch(line -> line.endsWith(" refused"));
+            assertThat(jmxLines(audit)).hasSize(2).allMatch(line -> line.endsWith(" refused"));
         }
     }
 
@@ -858,8 +847,7 @@ class SameAccessEverywhereTest {
             for (String client : List.of("reader", "shop", "ops")) {
                 server.jmx(client, bean, "redrive", 0);
 
-                assertThat(audit.drain())
-                        .filteredOn(line -> line.contains("JMX"))
+                assertThat(jmxLines(audit))
                         .singleElement()
                         .asString()
                         .endsWith(client.equals("ops") ? "with [0]" : "with [0] refused");

@@ -3,6 +3,7 @@ package io.raftqueue.server.client.admin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.http.Loopback;
 import io.raftqueue.server.client.CommandRun;
 import io.raftqueue.testing.TestCluster;
 import java.nio.file.Path;
@@ -17,9 +18,7 @@ class EmbeddedLeaderTest {
     void aLeaderThatAdvertisesNoHttpAddressIsNamedWithTheRemedy(@TempDir Path directory) throws InterruptedException {
         try (TestCluster cluster = TestCluster.start(3)) {
             int follower = cluster.leader() % 3 + 1;
-            try (HttpAdapter http = HttpAdapter.builder(cluster.node(follower))
-                    .address("localhost:0")
-                    .start()) {
+            try (HttpAdapter http = Loopback.serve(cluster.node(follower))) {
                 CommandRun lead = CommandRun.queue(
                         Map.of("HOME", directory.toString()),
                         "members",

@@ -45,10 +45,7 @@ class OperatorCommandsTest extends ServedNodeFixture {
         Path file = directory.resolve("shop.backup");
         Files.writeString(file, "an older one");
 
-        CommandRun backup = queue("backup", file.toString());
-
-        assertThat(backup.code()).as(backup.err()).isZero();
-        assertThat(backup.out()).contains("\"messages\":3", "shop.backup");
+        assertThat(queue("backup", file.toString()).exitedWith(0).out()).contains("\"messages\":3", "shop.backup");
         assertThat(TestFiles.names(directory)).containsExactly("shop.backup");
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
                 .isEqualTo("rw-------");
@@ -64,12 +61,10 @@ class OperatorCommandsTest extends ServedNodeFixture {
         }
         Files.createFile(directory.resolve("other.backup"));
 
-        assertThat(queue("backup", directory.toString(), "--keep=2").code()).isZero();
+        queue("backup", directory.toString(), "--keep=2").exitedWith(0);
 
         assertThat(TestFiles.names(directory)).hasSize(3).contains("other.backup", "raftqueue-20200103T000000Z.backup");
-        assertThat(queue("backup", directory.resolve("x").toString(), "--keep=2")
-                        .code())
-                .isEqualTo(2);
+        queue("backup", directory.resolve("x").toString(), "--keep=2").exitedWith(2);
     }
 
     /**
@@ -80,7 +75,7 @@ class OperatorCommandsTest extends ServedNodeFixture {
         Files.createFile(directory.resolve("raftqueue-20200101T000000Z.backup.part"));
         Path running = directory.resolve("raftqueue-20200102T000000Z.backup");
         try (BackupFile other = BackupFile.create(running)) {
-            assertThat(queue("backup", directory.toString()).code()).isZero();
+            queue("backup", directory.toString()).exitedWith(0);
 
             assertThat(TestFiles.names(directory)).hasSize(2).contains(running.getFileName() + ".part");
             var complete = new ByteArrayOutputStream();
@@ -93,7 +88,7 @@ class OperatorCommandsTest extends ServedNodeFixture {
     void newBackupIsKeptDespiteFutureTimestamps() throws IOException {
         Files.createFile(directory.resolve("raftqueue-20990101T000000Z.backup"));
 
-        assertThat(queue("backup", directory.toString(), "--keep=1").code()).isZero();
+        queue("backup", directory.toString(), "--keep=1").exitedWith(0);
 
         assertThat(TestFiles.names(directory))
                 .singleElement()
@@ -113,14 +108,16 @@ class OperatorCommandsTest extends ServedNodeFixture {
         try (var server =
                 StubServer.closingAfter((connection, request) -> StubServer.lastResponse(200, truncated, 1))) {
             String address = server.address();
-            CommandRun broken = queue("backup", file.toString(), "--server=" + address);
-            assertThat(broken.code()).isEqualTo(1);
-            assertThat(broken.err()).contains("cut off", "run this again");
+            assertThat(queue("backup", file.toString(), "--server=" + address)
+                            .exitedWith(1)
+                            .err())
+                    .contains("cut off", "run this again");
             assertThat(file).hasContent("an older one");
             server.rule = (connection, request) -> StubServer.lastResponse(200, truncated, 0);
-            CommandRun shorter = queue("backup", file.toString(), "--server=" + address);
-            assertThat(shorter.code()).isEqualTo(1);
-            assertThat(shorter.err()).contains("not a complete backup (it is truncated, at byte");
+            assertThat(queue("backup", file.toString(), "--server=" + address)
+                            .exitedWith(1)
+                            .err())
+                    .contains("not a complete backup (it is truncated, at byte");
         }
         assertThat(TestFiles.names(directory)).containsExactly("shop.backup");
         assertThat(file).hasContent("an older one");
@@ -128,10 +125,11 @@ class OperatorCommandsTest extends ServedNodeFixture {
 
     @Test
     void missingDirectoryIsReported() {
-        CommandRun backup =
-                queue("backup", directory.resolve("none/shop.backup").toString());
-        assertThat(backup.code()).isEqualTo(1);
-        assertThat(backup.err()).contains("there is no directory for").hasLineCount(1);
+        assertThat(queue("backup", directory.resolve("none/shop.backup").toString())
+                        .exitedWith(1)
+                        .err())
+                .contains("there is no directory for")
+                .hasLineCount(1);
     }
 
     @Test
@@ -140,11 +138,11 @@ class OperatorCommandsTest extends ServedNodeFixture {
         assertThat(queue("members").out()).contains("\"id\":\"" + id + "\"", "\"role\":\"Leader\"");
         assertThat(queue("members", "--json=false").lines().get(0)).matches("ID +ROLE +RAFT +HTTP +LAG +LAST CONTACT");
         assertThat(queue("members", "lead", id).out()).isEqualTo(id + " leads\n");
-        assertThat(queue("members", "lead", "node09").code()).isEqualTo(3);
+        queue("members", "lead", "node09").exitedWith(3);
         assertThat(queue("members", "remove", "node09").err()).contains("no member is called node09");
-        CommandRun alone = queue("members", "remove", id);
-        assertThat(alone.code()).isEqualTo(1);
-        assertThat(alone.err()).contains("is the only voter").hasLineCount(1);
+        assertThat(queue("members", "remove", id).exitedWith(1).err())
+                .contains("is the only voter")
+                .hasLineCount(1);
         assertThat(queue("members", "add", "node02", "nowhere").err()).contains("HOST:PORT=nowhere is malformed");
     }
 }
