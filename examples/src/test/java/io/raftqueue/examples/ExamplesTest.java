@@ -16,6 +16,7 @@ import java.io.PrintStream;
 import java.lang.management.ManagementFactory;
 import java.lang.reflect.Proxy;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -24,8 +25,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -101,6 +105,21 @@ class ExamplesTest {
                 .redirectErrorStream(true);
     }
 
+    /** Signals the process once the condition holds, and waits until it has exited. */
+    private static void stopWhen(Process process, Callable<Boolean> condition, Consumer<Process> signal)
+            throws Exception {
+        try {
+            await().atMost(Duration.ofSeconds(60)).until(condition);
+        } finally {
+            signal.accept(process);
+        }
+        assertThat(process.waitFor(30, TimeUnit.SECONDS)).isTrue();
+    }
+
+    private boolean hasPrinted(String... texts) throws IOException {
+        return Stream.of(texts).allMatch(Files.readString(directory.resolve("printed"))::contains);
+    }
+
     private List<String> sendOrders(int count, Duration lease) throws Exception {
         List<String> orders =
                 IntStream.range(0, count).mapToObj(i -> "order-" + i).toList();
@@ -118,13 +137,7 @@ class ExamplesTest {
     void gracefulShutdownFinishesRunningHandlers() throws Exception {
         // Enough for several seconds of work, in case the signal is late.
         List<String> orders = sendOrders(50_000, Duration.ofHours(1));
-        Process workers = workers();
-        try {
-            await().atMost(Duration.ofSeconds(60)).until(() -> !shipped().isEmpty());
-        } finally {
-            workers.destroy(); // SIGTERM
-        }
-        assertThat(workers.waitFor(30, TimeUnit.SECONDS)).isTrue();
+        stopWhen(workers(), () -> !shipped().isEmpty(), Process::destroy); // SIGTERM
 
         List<String> all = shipped();
         assertThat(all).as("stopped in the middle").hasSizeLessThan(orders.size());
@@ -138,15 +151,10 @@ class ExamplesTest {
     @Test
     @Tag("slow")
     void workersSayWhatTheyDo() throws Exception {
-        Process workers = workers();
-        try {
-            await().atMost(Duration.ofSeconds(60))
-                    .untilAsserted(() -> assertThat(directory.resolve("printed"))
-                            .content()
-                            .contains("waiting for orders", "shipped A-1", "shipped A-3"));
-        } finally {
-            workers.destroyForcibly().waitFor();
-        }
+        stopWhen(
+                workers(),
+                () -> hasPrinted("waiting for orders", "shipped A-1", "shipped A-3"),
+                Process::destroyForcibly);
     }
 
     @Test
@@ -155,21 +163,9 @@ class ExamplesTest {
         List<String> orders = sendOrders(5_000, Duration.ofSeconds(2));
         for (int i = 0; i < 2; i++) {
             int before = shipped().size();
-            Process workers = workers();
-            try {
-                await().atMost(Duration.ofSeconds(60)).until(() -> shipped().size() > before + 100);
-            } finally {
-                workers.destroyForcibly(); // kill -9
-            }
-            assertThat(workers.waitFor(30, TimeUnit.SECONDS)).isTrue();
+            stopWhen(workers(), () -> shipped().size() > before + 100, Process::destroyForcibly); // kill -9
         }
-        Process last = workers();
-        try {
-            await().atMost(Duration.ofSeconds(60)).until(() -> shipped().size() == orders.size());
-        } finally {
-            last.destroy();
-        }
-        assertThat(last.waitFor(30, TimeUnit.SECONDS)).isTrue();
+        stopWhen(workers(), () -> shipped().size() == orders.size(), Process::destroy);
         assertThat(shipped()).containsExactlyInAnyOrderElementsOf(orders);
     }
 
@@ -180,15 +176,7 @@ class ExamplesTest {
                 HttpAdapter http =
                         HttpAdapter.builder(node).address("localhost:0").start()) {
             Process instance = startProcess(Instance.class, http.address());
-            try {
-                await().atMost(Duration.ofSeconds(60))
-                        .untilAsserted(() -> assertThat(directory.resolve("printed"))
-                                .content()
-                                .contains("took order 1", "shipped Order[id=A-1, cents=990]"));
-            } finally {
-                instance.destroy(); // SIGTERM
-            }
-            assertThat(instance.waitFor(30, TimeUnit.SECONDS)).isTrue();
+            stopWhen(instance, () -> hasPrinted("took order 1", "shipped Order[id=A-1, cents=990]"), Process::destroy);
             assertThat(node.queue("shop", PayloadCodec.string()).size()).isZero();
         }
     }
