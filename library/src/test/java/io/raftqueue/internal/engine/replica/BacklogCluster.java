@@ -85,9 +85,7 @@ final class BacklogCluster {
         scenario.advance(1);
         for (SimulatedMember member : nodes.members) {
             if (member.up) {
-                nodes.run(member, () -> {
-                    var unused = member.core.snapshots.take();
-                });
+                nodes.run(member, member.core.snapshots::take);
             }
         }
         scenario.step();
@@ -132,10 +130,15 @@ final class BacklogCluster {
 
     /** Permanently damages the first record that contains this text. */
     static void garble(SimulatedMember damaged, String text) {
+        flip(damaged, text, 0xFF);
+    }
+
+    /** Flips these bits in the first byte of the text, where it first occurs on the member's disk. */
+    static void flip(SimulatedMember damaged, String text, int mask) {
         for (String name : damaged.disk.list()) {
             int at = new String(damaged.disk.bytes(name), ISO_8859_1).indexOf(text);
             if (at >= 0) {
-                damaged.disk.flip(name, at, 0xFF);
+                damaged.disk.flip(name, at, mask);
                 return;
             }
         }

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.replica;
 
+import static io.raftqueue.internal.engine.replica.Bodies.numbered;
 import static io.raftqueue.internal.engine.replica.SimulatedNodes.MILLI;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -8,9 +9,7 @@ import io.raftqueue.internal.engine.consensus.Member;
 import io.raftqueue.internal.engine.consensus.RaftMessage.Heartbeat;
 import io.raftqueue.internal.engine.net.PeerMessage;
 import io.raftqueue.internal.model.command.Command;
-import io.raftqueue.internal.model.command.MessageBody;
 import io.raftqueue.internal.model.command.Result;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -106,10 +105,7 @@ class BusyLeaderScenariosTest {
     }
 
     private CompletableFuture<Result> send(SimulatedMember at) {
-        byte[] number =
-                ByteBuffer.allocate(Long.BYTES).putLong(++sent).array(); // identifies the message for the checkers
-        var body = new MessageBody(number, "application/octet-stream", Map.of(), 0, null);
-        return scenario.submit(at, new Command.Send(NodeScenario.QUEUE, body), 10);
+        return scenario.submit(at, new Command.Send(NodeScenario.QUEUE, numbered(Long.BYTES, ++sent)), 10);
     }
 
     /** Sends messages sequentially from one caller on the leader. Returns after the last response. */
@@ -170,16 +166,10 @@ class BusyLeaderScenariosTest {
 
     @Test
     void busyLeaderDoesNotDelayFollowerReads() {
-        long baseline = awaitSoon(read()::isDone);
+        long baseline = awaitSoon(follower.read(SOON)::isDone);
         makeLeaderBusy();
-        assertThat(awaitSoon(read()::isDone)).isLessThanOrEqualTo(baseline);
+        assertThat(awaitSoon(follower.read(SOON)::isDone)).isLessThanOrEqualTo(baseline);
         assertThat(isCaughtUp(follower)).isTrue();
-    }
-
-    private CompletableFuture<Void> read() {
-        var read = new CompletableFuture<Void>();
-        follower.read(read, SOON);
-        return read;
     }
 
     @Test

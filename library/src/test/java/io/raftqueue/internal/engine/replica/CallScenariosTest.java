@@ -30,10 +30,8 @@ class CallScenariosTest {
         forming.nodes.bootstrap(3);
         List<CompletableFuture<Void>> reads = new ArrayList<>();
         for (SimulatedMember member : forming.nodes.members) {
-            var read = new CompletableFuture<Void>();
-            member.read(read, 60_000_000_000L);
+            reads.add(member.read(60_000_000_000L));
             member.flush();
-            reads.add(read);
         }
 
         forming.awaitLeader();

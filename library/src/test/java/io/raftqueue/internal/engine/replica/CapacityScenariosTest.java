@@ -5,6 +5,7 @@ import static io.raftqueue.internal.engine.queue.TestCommands.deadLetterQueue;
 import static io.raftqueue.internal.engine.queue.TestCommands.deliveries;
 import static io.raftqueue.internal.engine.queue.TestCommands.nackOf;
 import static io.raftqueue.internal.engine.queue.TestCommands.rejectionOf;
+import static io.raftqueue.internal.engine.replica.Failures.failureOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
@@ -721,7 +722,7 @@ class CapacityScenariosTest {
     private RaftQueueException refusal(Command command) {
         var result = submit(scenario.leader(), command);
         scenario.within(10, result::isDone);
-        return (RaftQueueException) result.handle((done, failure) -> failure).join();
+        return (RaftQueueException) failureOf(result);
     }
 
     private Result apply(Command command) {

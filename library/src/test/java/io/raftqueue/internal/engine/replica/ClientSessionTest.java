@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.replica;
 
+import static io.raftqueue.internal.engine.replica.Failures.failureOf;
 import static io.raftqueue.internal.model.command.Subscriptions.subscribe;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -101,10 +102,6 @@ class ClientSessionTest {
                 new CommandBatch(IsolatedCore.SELF, session.epoch(), serial, List.of(new Command.Purge("q")));
         core.state().apply(core.state().appliedIndex() + 1, 0, batch, core.stateWatcher);
         session.onApplied(serial, List.of(SENT));
-    }
-
-    private static Throwable failure(CompletableFuture<?> call) {
-        return call.handle((r, e) -> e).join();
     }
 
     /** A receipt names a message and a log entry, so an entry that leased it twice would give out one receipt twice. */
@@ -302,7 +299,7 @@ class ClientSessionTest {
         tick(9 * SECOND);
         assertThat(caller).isNotDone();
         tick(10 * SECOND);
-        assertThat(failure(caller))
+        assertThat(failureOf(caller))
                 .isInstanceOf(NoLeaderException.class)
                 .hasMessage("not applied: no leader took it within 10s; retry is safe (the state)");
         open = true;
@@ -315,7 +312,9 @@ class ClientSessionTest {
     void sentCommandHasUnknownOutcomeAndReportsLateResult() {
         CompletableFuture<Result> caller = sent("a");
         tick(10 * SECOND);
-        assertThat(failure(caller)).isInstanceOf(OutcomeUnknownException.class).hasMessageContaining("no majority");
+        assertThat(failureOf(caller))
+                .isInstanceOf(OutcomeUnknownException.class)
+                .hasMessageContaining("no majority");
         assertThat(lateResults).isEmpty();
         applyBatch(1);
         assertThat(lateResults).containsExactly(SENT);
@@ -429,7 +428,7 @@ class ClientSessionTest {
         new AppliedResults(core.env, core.membership, core.state, session, core.takes, core.snapshots.unread, core::now)
                 .onSnapshotInstalled();
 
-        assertThat(failure(first)).isInstanceOf(OutcomeUnknownException.class);
+        assertThat(failureOf(first)).isInstanceOf(OutcomeUnknownException.class);
         CompletableFuture<Result> next = sent("b");
         assertThat(forwarded).singleElement().satisfies(batch -> {
             var outcome = state.apply(state.appliedIndex() + 1, 0, batch, Changes.NONE);
@@ -453,7 +452,7 @@ class ClientSessionTest {
         CompletableFuture<Result> a = sent("a");
         CompletableFuture<Result> b = sent("b");
         session.onApplied(2, List.of(SENT));
-        assertThat(failure(a)).isInstanceOf(OutcomeUnknownException.class);
+        assertThat(failureOf(a)).isInstanceOf(OutcomeUnknownException.class);
         assertThat(b).isCompletedWithValue(SENT);
     }
 
@@ -469,7 +468,7 @@ class ClientSessionTest {
         session.onAppliedInSnapshot(
                 1, List.of(available, missing, nothing, SENT), messages -> messages.equals(new MessageRange(7, 1, 2)));
         assertThat(calls.get(0)).isCompletedWithValue(available);
-        assertThat(failure(calls.get(1))).isInstanceOf(OutcomeUnknownException.class);
+        assertThat(failureOf(calls.get(1))).isInstanceOf(OutcomeUnknownException.class);
         assertThat(calls.get(2)).isCompletedWithValue(nothing);
         assertThat(calls.get(3)).isCompletedWithValue(SENT);
         assertThat(session.idle()).isTrue();
@@ -488,7 +487,7 @@ class ClientSessionTest {
         serials();
         applyBatch(1);
         session.pump(start + 4 * SECOND);
-        assertThat(failure(doomed)).isInstanceOf(OverloadedException.class).hasMessageContaining("take 4s");
+        assertThat(failureOf(doomed)).isInstanceOf(OverloadedException.class).hasMessageContaining("take 4s");
         assertThat(forwarded)
                 .singleElement()
                 .satisfies(b -> assertThat(b.commands()).hasSize(1));
@@ -529,14 +528,14 @@ class ClientSessionTest {
         CompletableFuture<Result> tooLate = send("too late", elected + 300 * MILLI);
         applyBatch(2);
         session.pump(elected + 250 * MILLI);
-        assertThat(failure(tooLate)).isInstanceOf(OverloadedException.class).hasMessageContaining("take 250ms");
+        assertThat(failureOf(tooLate)).isInstanceOf(OverloadedException.class).hasMessageContaining("take 250ms");
     }
 
     @Test
     void sendFailsAsNotAppliedWhenLeaderDiskIsFull() {
         CompletableFuture<Result> caller = sent("a");
         session.onApplied(1, List.of(new Result.Refused(Result.Refusal.NO_SUCH_QUEUE)));
-        assertThat(failure(caller)).isInstanceOf(StorageFullException.class).hasMessageStartingWith("not applied");
+        assertThat(failureOf(caller)).isInstanceOf(StorageFullException.class).hasMessageStartingWith("not applied");
     }
 
     @Test
@@ -545,7 +544,7 @@ class ClientSessionTest {
         for (int i = 0; i < OpenCalls.MAX_WAITING; i++) {
             send("x", SECOND);
         }
-        assertThat(failure(send("one more", SECOND))).isInstanceOf(OverloadedException.class);
+        assertThat(failureOf(send("one more", SECOND))).isInstanceOf(OverloadedException.class);
         assertThat(session.pending()).isEqualTo(OpenCalls.MAX_WAITING);
     }
 
@@ -555,7 +554,7 @@ class ClientSessionTest {
         CompletableFuture<Result> caller = new CompletableFuture<>();
         submit(new Command.SendAll("q", List.of(half, half)), caller, SECOND);
         session.pump(0);
-        assertThat(failure(caller)).isInstanceOf(MessageTooLargeException.class);
+        assertThat(failureOf(caller)).isInstanceOf(MessageTooLargeException.class);
         assertThat(forwarded).isEmpty();
     }
 
@@ -567,8 +566,8 @@ class ClientSessionTest {
         CompletableFuture<Result> cancelled = sent("c");
         cancelled.cancel(false);
         session.close(() -> new NoLeaderException("not applied"), "this node was closed");
-        assertThat(failure(inFlight)).isInstanceOf(OutcomeUnknownException.class);
-        assertThat(failure(waiting)).isInstanceOf(NoLeaderException.class);
+        assertThat(failureOf(inFlight)).isInstanceOf(OutcomeUnknownException.class);
+        assertThat(failureOf(waiting)).isInstanceOf(NoLeaderException.class);
         assertThat(lateResults)
                 .as("for the in-flight call and the cancelled call")
                 .containsExactly(null, null);
@@ -581,6 +580,6 @@ class ClientSessionTest {
         MessageBody message = new MessageBody(new byte[1], "text/plain", Map.of("h", "\u4e2d".repeat(60_000)), 0, null);
         CompletableFuture<Result> caller = new CompletableFuture<>();
         submit(new Command.SendAll("q", Collections.nCopies(12_000, message)), caller, 10 * SECOND);
-        assertThat(failure(caller)).isInstanceOf(MessageTooLargeException.class);
+        assertThat(failureOf(caller)).isInstanceOf(MessageTooLargeException.class);
     }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.NodeOptions.Begin;
+import io.raftqueue.NodeStatus;
 import io.raftqueue.internal.base.time.Clock;
 import io.raftqueue.internal.engine.consensus.RaftMessage.Heartbeat;
 import io.raftqueue.internal.engine.net.PeerMessage.MemberState;
@@ -12,34 +13,37 @@ import io.raftqueue.internal.engine.replica.runtime.ReplicasFixture;
 import io.raftqueue.internal.engine.replica.status.ClockSkewMonitor;
 import io.raftqueue.internal.engine.replica.status.ClusterEventLog;
 import io.raftqueue.internal.engine.replica.status.PublishedStatus;
-import io.raftqueue.internal.model.spi.VoterStatus;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the lines that a node logs when other members become reachable or unreachable. */
 class ClusterEventLogTest {
+    @AutoClose
     private final LoggedLines lines = new LoggedLines(ClusterEventLog.class);
+
     private final IsolatedCore node = new IsolatedCore();
     private final ReplicaCore core = node.start(new Begin.Join("app1:3001"));
     private final PublishedStatus published = new PublishedStatus(new CoreStatusSource(core));
     private @Nullable String connectionProblem;
-    private final ClusterEventLog log = new ClusterEventLog(
-            "node02",
-            published::status,
-            () -> published.view().cluster().voters(),
-            address -> connectionProblem,
-            status -> {},
-            Clock.SYSTEM);
 
-    @AfterEach
-    void close() {
-        lines.close();
-        log.close();
+    @AutoClose
+    private final ClusterEventLog log = newLog(published::status);
+
+    private ClusterEventLog newLog(Supplier<NodeStatus> statuses) {
+        return new ClusterEventLog(
+                "node02",
+                statuses,
+                () -> published.view().cluster().voters(),
+                address -> connectionProblem,
+                status -> {},
+                Clock.SYSTEM);
     }
 
     private void pass(int seconds, boolean withHeartbeats) {
@@ -87,25 +91,16 @@ class ClusterEventLogTest {
     void alternatingReasonsAreLoggedOnceButNewReasonIsLogged() {
         var other = new PublishedStatus(new CoreStatusSource(new IsolatedCore().start(new Begin.Join("app2:3001"))));
         var checks = new AtomicInteger();
-        try (var both = new ClusterEventLog(
-                "node02",
-                () -> (checks.getAndIncrement() < 100 && checks.get() % 2 == 1 ? published : other).status(),
-                () -> VoterStatus.NONE,
-                address -> null,
-                status -> {},
-                Clock.SYSTEM)) {
-            for (int i = 0; i < 100; i++) {
-                node.now += 500_000_000;
-                core.sampleClocks();
-                both.check(node.now);
+        try (var both =
+                newLog(() -> (checks.getAndIncrement() < 100 && checks.get() % 2 == 1 ? published : other).status())) {
+            for (String address : List.of("app1:3001", "app2:3001")) {
+                for (int i = 0; i < 100; i++) {
+                    node.now += 500_000_000;
+                    core.sampleClocks();
+                    both.check(node.now);
+                }
+                assertThat(lines.drain()).singleElement().asString().contains(address);
             }
-            assertThat(lines.drain()).singleElement().asString().contains("app1:3001");
-            for (int i = 0; i < 100; i++) {
-                node.now += 500_000_000;
-                core.sampleClocks();
-                both.check(node.now);
-            }
-            assertThat(lines.drain()).singleElement().asString().contains("app2:3001");
         }
     }
 
@@ -146,23 +141,14 @@ class ClusterEventLogTest {
     @Test
     void loggingSurvivesOutOfMemoryError() {
         var checks = new AtomicInteger();
-        var failingOnce = new ClusterEventLog(
-                "node02",
-                () -> {
-                    if (checks.incrementAndGet() == 1) {
-                        throw new OutOfMemoryError("Java heap space");
-                    }
-                    return published.status();
-                },
-                () -> VoterStatus.NONE,
-                address -> connectionProblem,
-                status -> {},
-                Clock.SYSTEM);
-        failingOnce.start(() -> false);
-        try {
+        try (var failingOnce = newLog(() -> {
+            if (checks.incrementAndGet() == 1) {
+                throw new OutOfMemoryError("Java heap space");
+            }
+            return published.status();
+        })) {
+            failingOnce.start(() -> false);
             await().until(() -> checks.get() > 1);
-        } finally {
-            failingOnce.close();
         }
     }
 

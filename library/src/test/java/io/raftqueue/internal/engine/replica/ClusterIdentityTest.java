@@ -4,9 +4,6 @@ import static io.raftqueue.internal.engine.replica.IsolatedCore.configuration;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
 import io.raftqueue.MembershipException;
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.internal.engine.consensus.RaftMessage.AppendRequest;
@@ -23,9 +20,9 @@ import io.raftqueue.internal.engine.replica.status.PublishedStatus;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.IntPredicate;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.slf4j.LoggerFactory;
 
 /** Tests bootstrapping and joining a cluster, including failures partway through. */
 @Tag("deterministic")
@@ -33,10 +30,14 @@ class ClusterIdentityTest {
     private final IsolatedCore node = new IsolatedCore();
 
     private long joinRequests() {
-        long joinRequests =
-                node.sentMessages.stream().filter(Admin.class::isInstance).count();
+        return takeSent(Admin.class::isInstance);
+    }
+
+    /** Counts the matching messages that were sent since the last call. */
+    private long takeSent(Predicate<PeerMessage> matches) {
+        long count = node.sentMessages.stream().filter(matches).count();
         node.sentMessages.clear();
-        return joinRequests;
+        return count;
     }
 
     @Test
@@ -183,12 +184,8 @@ class ClusterIdentityTest {
     }
 
     private long preVoteRequests() {
-        long requests = node.sentMessages.stream()
-                .filter(sent -> sent instanceof PeerMessage.Consensus raft
-                        && raft.envelope().message() instanceof PreVoteRequest)
-                .count();
-        node.sentMessages.clear();
-        return requests;
+        return takeSent(sent ->
+                sent instanceof PeerMessage.Consensus raft && raft.envelope().message() instanceof PreVoteRequest);
     }
 
     @Test
@@ -231,24 +228,18 @@ class ClusterIdentityTest {
     /** While its first entry is still being written, the node must not report that it keeps its cluster. */
     @Test
     void mistakenBootstrapGetsConsistentAdviceOnSlowDisk() {
-        Logger logger = (Logger) LoggerFactory.getLogger(MembershipRequests.class.getPackageName());
-        var lines = new ListAppender<ILoggingEvent>();
-        lines.start();
-        logger.addAppender(lines);
-        try {
+        try (var lines = new LoggedLines(MembershipRequests.class.getPackageName())) {
             ReplicaCore core = node.start(new Begin.Bootstrap());
             assertThat(core.log.lastIndex()).isPositive();
             receiveClaimFromOlderCluster(core);
-            assertThat(lines.list).isEmpty();
+            assertThat(lines.messages()).isEmpty();
 
             node.advance(core, 1_000);
 
             assertThatThrownBy(() -> receiveClaimFromOlderCluster(core))
                     .isInstanceOf(MembershipException.class)
                     .hasMessageContaining("start it without bootstrap(), with join(\"app1:3001\")");
-            assertThat(lines.list).isEmpty();
-        } finally {
-            logger.detachAppender(lines);
+            assertThat(lines.messages()).isEmpty();
         }
     }
 

@@ -9,12 +9,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 
 /** Workers that submit plain commands, and keep track of those that have no result yet. */
 abstract class CommandWorkers implements SimulatedWorkers {
     private static final long TIMEOUT_NANOS = 120_000 * SimulatedNodes.MILLI;
 
-    record Call(SimulatedMember at, Command command, CompletableFuture<Result> result) {}
+    record Call(SimulatedMember at, Command command, CompletableFuture<Result> result, Consumer<Result> onResult) {}
 
     final SimulatedNodes nodes;
     final List<Call> calls = new ArrayList<>();
@@ -24,7 +25,12 @@ abstract class CommandWorkers implements SimulatedWorkers {
     }
 
     final void submit(SimulatedMember at, Command command) {
-        var call = new Call(at, command, new CompletableFuture<>());
+        submit(at, command, result -> {});
+    }
+
+    /** Submits the command. If it succeeds, {@link #processResults} passes its result on. */
+    final void submit(SimulatedMember at, Command command, Consumer<Result> onResult) {
+        var call = new Call(at, command, new CompletableFuture<>(), onResult);
         nodes.log(() -> "a worker at " + at.name + " asks for " + describe(command));
         calls.add(call);
         at.submit(command, call.result(), TIMEOUT_NANOS);
@@ -66,7 +72,13 @@ abstract class CommandWorkers implements SimulatedWorkers {
 
     @Override
     public void processResults() {
-        calls.removeIf(call -> call.result().isDone());
+        List<Call> done = calls.stream().filter(call -> call.result().isDone()).toList();
+        calls.removeAll(done);
+        for (Call call : done) {
+            if (!call.result().isCompletedExceptionally()) {
+                call.onResult().accept(call.result().join());
+            }
+        }
     }
 
     @Override

@@ -58,6 +58,18 @@ final class CommittedHistory {
         default void noLeaderFor(long millis) {}
     }
 
+    /** Notified of each command of an applied entry. */
+    interface CommandListener extends ApplyListener {
+        void applied(long time, Command command, Result result);
+
+        @Override
+        default void applied(long index, long time, CommandBatch batch, List<Result> results) {
+            for (int i = 0; i < results.size(); i++) {
+                applied(time, batch.commands().get(i), results.get(i));
+            }
+        }
+    }
+
     ApplyListener listener = (index, time, batch, results) -> {};
 
     /** Checks each entry, or null. It keeps every body, which a schedule under load cannot afford. */

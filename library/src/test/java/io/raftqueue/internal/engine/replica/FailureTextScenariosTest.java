@@ -1,10 +1,12 @@
 package io.raftqueue.internal.engine.replica;
 
+import static io.raftqueue.internal.engine.queue.TestCommands.nackOf;
+import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.body;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.DeliveryCommand;
-import io.raftqueue.internal.model.command.MessageBody;
+import io.raftqueue.internal.model.command.DeliveryCommand.NackType;
 import io.raftqueue.internal.model.command.MessageCodec;
 import io.raftqueue.internal.model.command.Result;
 import io.raftqueue.internal.model.command.StoredMessage;
@@ -12,8 +14,6 @@ import io.raftqueue.internal.model.command.StoredState;
 import java.nio.charset.StandardCharsets;
 import java.util.EnumSet;
 import java.util.List;
-import java.util.Map;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -22,24 +22,13 @@ import org.junit.jupiter.api.Test;
 class FailureTextScenariosTest {
     private final NodeScenario scenario = new NodeScenario(3);
 
-    private static MessageBody text(String text) {
-        return new MessageBody(text.getBytes(StandardCharsets.UTF_8), "text/plain", Map.of(), 0, null);
-    }
-
-    private Result execute(Command command) {
-        return scenario.awaitResult(scenario.submit(scenario.leader(), command, 60));
-    }
-
     private void snapshotAndRestartAll() {
-        List<SimulatedMember> all = List.copyOf(scenario.nodes.members);
-        for (SimulatedMember member : all) {
+        for (SimulatedMember member : scenario.nodes.members) {
             long last = member.core.log.lastIndex();
             member.core.snapshots.take();
             scenario.within(60, () -> member.core.log.snapshotIndex() >= last);
         }
-        all.forEach(member -> scenario.nodes.crash(member, true));
-        all.forEach(SimulatedMember::start);
-        scenario.within(60, () -> scenario.leaderOrNull() != null);
+        scenario.restartAllAfterPowerCut();
     }
 
     private String read(long bodyQueue, long body) {
@@ -50,18 +39,10 @@ class FailureTextScenariosTest {
 
     @Test
     void sharedErrorTextSurvivesClusterRestart() {
-        execute(new Command.SendAll(NodeScenario.QUEUE, List.of(text("a"), text("b"), text("c"))));
-        Result.Leased leased = (Result.Leased) execute(new DeliveryCommand.Lease(NodeScenario.QUEUE, 3, 0, 60_000, 7));
-        List<DeliveryCommand.Delivery> deliveries = LongStream.range(0, 3)
-                .mapToObj(i -> new DeliveryCommand.Delivery(leased.firstId() + i, leased.entry()))
-                .toList();
-        execute(new DeliveryCommand.Nack(
-                NodeScenario.QUEUE,
-                leased.queueUid(),
-                deliveries,
-                DeliveryCommand.NackType.RETRY,
-                0,
-                text("no such customer")));
+        scenario.apply(new Command.SendAll(NodeScenario.QUEUE, List.of(body("a"), body("b"), body("c"))));
+        Result.Leased leased =
+                (Result.Leased) scenario.apply(new DeliveryCommand.Lease(NodeScenario.QUEUE, 3, 0, 60_000, 7));
+        scenario.apply(nackOf(NodeScenario.QUEUE, leased, NackType.RETRY, 0, body("no such customer")));
 
         snapshotAndRestartAll();
 

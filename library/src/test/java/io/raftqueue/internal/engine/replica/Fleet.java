@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.replica;
 
+import static io.raftqueue.internal.engine.replica.Bodies.numbered;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.NodeOptions.Begin;
@@ -7,10 +8,8 @@ import io.raftqueue.NodeStatus;
 import io.raftqueue.internal.engine.consensus.Member;
 import io.raftqueue.internal.engine.replica.runtime.Stay;
 import io.raftqueue.internal.model.command.Command;
-import io.raftqueue.internal.model.command.MessageBody;
 import io.raftqueue.internal.model.command.Result;
 import io.raftqueue.internal.model.spi.VoterStatus;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -119,16 +118,6 @@ final class Fleet {
         scenario.network = (to, message) -> steps >= end || !members.contains(to) || !(stalled || message.isBulk());
     }
 
-    /** Ends the process, which breaks its connections. */
-    void kill(SimulatedMember member) {
-        nodes.crash(member, false);
-        for (SimulatedMember other : running()) {
-            if (SimulatedNodes.isRunning(other)) {
-                other.task(() -> other.core.peerLost(member.incarnation()));
-            }
-        }
-    }
-
     NodeStatus status(SimulatedMember member) {
         return facades.get(member).status().status();
     }
@@ -200,8 +189,7 @@ final class Fleet {
 
     /** Sends a unique number, by which {@link CommittedHistory} detects a send that is applied twice. */
     CompletableFuture<Result> send(SimulatedMember at, int timeoutSeconds) {
-        byte[] payload = ByteBuffer.allocate(Long.BYTES).putLong(sends.size()).array();
-        var body = new MessageBody(payload, "application/octet-stream", Map.of(), 0, null);
+        var body = numbered(Long.BYTES, sends.size());
         CompletableFuture<Result> result =
                 scenario.submit(at, new Command.Send(NodeScenario.QUEUE, body), timeoutSeconds);
         sends.add(result);
@@ -222,7 +210,7 @@ final class Fleet {
         void step() {
             member.task(() -> mayLeave = mayLeave || stay.tryLeave());
             if (mayLeave && (member.core.session.idle() || scenario.leaderOrNull() == null)) {
-                kill(member);
+                nodes.kill(member);
             }
         }
 

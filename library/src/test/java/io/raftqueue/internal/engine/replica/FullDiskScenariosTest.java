@@ -3,6 +3,8 @@ package io.raftqueue.internal.engine.replica;
 import static io.raftqueue.internal.engine.queue.TestCommands.ackOf;
 import static io.raftqueue.internal.engine.queue.TestCommands.deadLetterQueue;
 import static io.raftqueue.internal.engine.queue.TestCommands.rejectionOf;
+import static io.raftqueue.internal.engine.replica.Bodies.numbered;
+import static io.raftqueue.internal.engine.replica.Failures.failureOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.StorageFullException;
@@ -12,7 +14,6 @@ import io.raftqueue.internal.model.command.DeliveryCommand;
 import io.raftqueue.internal.model.command.MessageBody;
 import io.raftqueue.internal.model.command.Result;
 import io.raftqueue.internal.model.command.SendingCommand;
-import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -114,12 +115,8 @@ class FullDiskScenariosTest {
         }
 
         assertThat(trySend("orders", 100)).isTrue();
-        assertThat(scenario.leader()
-                        .core
-                        .capacity
-                        .disk
-                        .spaceOf(scenario.leader().incarnation()))
-                .isGreaterThan(SEGMENT + DISK / 64);
+        SimulatedMember node = scenario.leader();
+        assertThat(node.core.capacity.disk.spaceOf(node.incarnation())).isGreaterThan(SEGMENT + DISK / 64);
     }
 
     private void start(int voters) {
@@ -148,10 +145,10 @@ class FullDiskScenariosTest {
         var result = CapacityScenariosTest.submit(scenario.leader(), new Command.Send(queue, body(bytes)));
         scenario.within(20, result::isDone);
         if (result.isCompletedExceptionally()) {
-            assertThat(result.handle((done, failure) -> failure).join()).isInstanceOf(StorageFullException.class);
+            assertThat(failureOf(result)).isInstanceOf(StorageFullException.class);
             return false;
         }
-        IntStream.range(0, 3).forEach(step -> scenario.step()); // members report their space only once a second
+        scenario.step(3); // members report their space only once a second
         return true;
     }
 
@@ -168,9 +165,8 @@ class FullDiskScenariosTest {
         scenario.within(60, () -> scenario.nodes.members.stream().allMatch(member -> member.disk.used() < bytes));
     }
 
-    /** The simulation's checks identify a message by its first eight bytes. */
     private MessageBody body(int bytes) {
-        return new MessageBody(ByteBuffer.allocate(bytes).putLong(++number).array(), "", Map.of(), 0, null);
+        return numbered(bytes, ++number, "", Map.of());
     }
 
     private Result apply(Command command) {

@@ -22,14 +22,10 @@ class IdleBacklogTest {
 
     private NodeScenario scenario;
 
-    private void run(Command command) {
-        scenario.apply(command);
-    }
-
     private void fill(String queue, Map<Setting, Long> settings) {
-        run(new Command.Configure(queue, settings));
+        scenario.apply(new Command.Configure(queue, settings));
         var message = new SendingCommand.OutgoingMessage(ReplicasFixture.body("a"), -1, -1);
-        run(sendCopies(queue, 100, message));
+        scenario.apply(sendCopies(queue, 100, message));
     }
 
     /** A busy member ticks 100 times a second. */
@@ -42,10 +38,10 @@ class IdleBacklogTest {
         fill("expiring", Map.of(Setting.TIME_TO_LIVE, HOUR));
         fill("paused", Map.of(Setting.PAUSED, 1L));
         fill("limited", Map.of(Setting.RATE_MESSAGES, 1L, Setting.RATE_PERIOD, HOUR));
-        run(new Command.Take("limited", 1));
+        scenario.apply(new Command.Take("limited", 1));
         fill("leased", Map.of(Setting.MAX_DELIVERIES, 1L));
-        run(new DeliveryCommand.Lease("leased", 10, 0, HOUR, 7));
-        run(new DeliveryCommand.Lease("leased", 10, 0, 1_000, 8)); // these become dead letters
+        scenario.apply(new DeliveryCommand.Lease("leased", 10, 0, HOUR, 7));
+        scenario.apply(new DeliveryCommand.Lease("leased", 10, 0, 1_000, 8)); // these become dead letters
         scenario.advance(5);
         scenario.nodes.members.forEach(member -> member.ticks = 0);
 
@@ -61,15 +57,13 @@ class IdleBacklogTest {
     void soleMemberRewritesPinningBodiesHalfOfTheTime() {
         var nodes = new SimulatedNodes(1);
         nodes.logOptions = nodes.logOptions.withSegmentBytes(2 << 20);
-        nodes.bootstrap(1);
-        scenario = new NodeScenario(nodes);
-        scenario.within(30, () -> scenario.leader() != null);
+        scenario = new NodeScenario(nodes, 1);
         scenario.advance(2);
         SimulatedMember node = scenario.leader();
         var old = new SendingCommand.OutgoingMessage(ReplicasFixture.body("a"), HOUR, -1);
-        run(sendCopies(NodeScenario.QUEUE, 2_500, old));
+        scenario.apply(sendCopies(NodeScenario.QUEUE, 2_500, old));
         scenario.sendInTurn(node, 3, 1 << 20, 30);
-        run(new Command.Take(NodeScenario.QUEUE, 3));
+        scenario.apply(new Command.Take(NodeScenario.QUEUE, 3));
         node.disk.fsyncLatency(() -> FSYNC_MILLIS * SimulatedNodes.MILLI);
         awaitRewrite(node);
 

@@ -47,9 +47,7 @@ class IdleMemberTest {
     }
 
     private SimulatedMember startIdle(SimulatedNodes nodes, int voters) {
-        nodes.bootstrap(voters);
-        scenario = new NodeScenario(nodes);
-        scenario.within(60, () -> scenario.leaderOrNull() != null);
+        scenario = new NodeScenario(nodes, voters);
         scenario.advance(2);
         return scenario.leader();
     }
@@ -68,13 +66,9 @@ class IdleMemberTest {
         return millis() - start;
     }
 
-    private void run(SimulatedMember member, Command command) {
-        scenario.apply(member, command, 30);
-    }
-
-    private void send(SimulatedMember member, int count, long delayMillis) {
+    private void send(int count, long delayMillis) {
         var message = new SendingCommand.OutgoingMessage(ReplicasFixture.body("a"), delayMillis, -1);
-        run(member, sendCopies(QUEUE, count, message));
+        scenario.apply(sendCopies(QUEUE, count, message));
     }
 
     /** Returns how long after the next deadline of a message the leader applies an entry, having slept until then. */
@@ -107,11 +101,10 @@ class IdleMemberTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void leaderFollowersAndStandbyTickOnlyForTheirMessages(boolean oneIsDown) {
-        var fleet = new Fleet(1, 3, true);
-        fleet.awaitReady(fleet.add(1));
+        Fleet fleet = Fleet.withStandbys(true, 1);
         scenario = fleet.scenario;
         if (oneIsDown) {
-            fleet.kill(scenario.followers().get(0));
+            fleet.nodes.kill(scenario.followers().get(0));
         }
         Map<SimulatedMember, PublishedStatus> statuses = new HashMap<>();
         for (SimulatedMember member : fleet.running()) {
@@ -136,12 +129,12 @@ class IdleMemberTest {
     void delaysAndLeasesExpireOnTime(int voters) {
         SimulatedMember leader = startIdle(voters);
         for (long millis = 3_000; millis < 3_250; millis += 30) { // at every phase of the sleep
-            send(leader, 1, millis);
+            send(1, millis);
             assertThat(millisLate(leader)).as("delay").isLessThanOrEqualTo(EXPIRY_MILLIS);
 
-            run(leader, new DeliveryCommand.Lease(QUEUE, 1, 0, millis, 7));
+            scenario.apply(new DeliveryCommand.Lease(QUEUE, 1, 0, millis, 7));
             assertThat(millisLate(leader)).as("lease").isLessThanOrEqualTo(EXPIRY_MILLIS);
-            run(leader, new Command.Purge(QUEUE));
+            scenario.apply(new Command.Purge(QUEUE));
         }
     }
 
@@ -149,9 +142,9 @@ class IdleMemberTest {
     @ValueSource(ints = {1, 3})
     void rateLimitRefillsOnTime(int voters) {
         SimulatedMember leader = startIdle(voters);
-        run(leader, new Command.Configure(QUEUE, Map.of(Setting.RATE_MESSAGES, 1L, Setting.RATE_PERIOD, 3_030L)));
-        send(leader, 2, -1);
-        run(leader, new Command.Take(QUEUE, 1));
+        scenario.apply(new Command.Configure(QUEUE, Map.of(Setting.RATE_MESSAGES, 1L, Setting.RATE_PERIOD, 3_030L)));
+        send(2, -1);
+        scenario.apply(new Command.Take(QUEUE, 1));
 
         assertThat(millisLate(leader)).isLessThanOrEqualTo(TICK_MILLIS);
     }
@@ -159,10 +152,11 @@ class IdleMemberTest {
     @Test
     void redriveKeepsItsRate() {
         SimulatedMember node = startIdle(1);
-        send(node, 3, -1);
-        run(node, rejectionOf(QUEUE, (Result.Leased) scenario.apply(new DeliveryCommand.Lease(QUEUE, 3, 0, 0, 7))));
+        send(3, -1);
+        scenario.apply(
+                rejectionOf(QUEUE, (Result.Leased) scenario.apply(new DeliveryCommand.Lease(QUEUE, 3, 0, 0, 7))));
 
-        run(node, new StartRedrive(QUEUE, true, null, true, List.of(QUEUE), List.of(), null, 1, 1));
+        scenario.apply(new StartRedrive(QUEUE, true, null, true, List.of(QUEUE), List.of(), null, 1, 1));
 
         assertThat(millisUntil(() -> node.core.stateWatcher.of(QUEUE).depth() == 3))
                 .isBetween(3_000L, 3_100L);
@@ -204,10 +198,8 @@ class IdleMemberTest {
     @Test
     void brokenConnectionsToTheLeaderStartAnElectionWithoutThatTimeout() {
         SimulatedMember leader = startIdle(3);
-        List<SimulatedMember> followers = scenario.followers();
         awaitHeartbeat();
-        scenario.nodes.crash(leader, false);
-        followers.forEach(follower -> follower.task(() -> follower.core.peerLost(leader.incarnation())));
+        scenario.nodes.kill(leader);
 
         assertThat(millisUntil(() -> scenario.leaderOrNull() != null))
                 .isLessThanOrEqualTo(
@@ -221,7 +213,7 @@ class IdleMemberTest {
         scenario.nodes.crash(leader, false);
         var send = scenario.send(followers.get(0), 1, 30);
         scenario.step();
-        followers.forEach(follower -> follower.task(() -> follower.core.peerLost(leader.incarnation())));
+        scenario.nodes.breakConnections(leader);
         scenario.awaitLeader();
 
         assertThat(millisUntil(send::isDone)).isLessThanOrEqualTo(TICK_MILLIS);

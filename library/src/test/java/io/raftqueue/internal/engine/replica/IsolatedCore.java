@@ -228,8 +228,13 @@ public final class IsolatedCore {
     }
 
     NodeStatus status(ReplicaCore core) {
-        PublishedStatus published = new PublishedStatus(new CoreStatusSource(core));
+        return publish(core).status();
+    }
+
+    /** Publishes the status. The result shows it to other threads, as it ages. */
+    PublishedStatus publish(ReplicaCore core) {
+        var published = new PublishedStatus(new CoreStatusSource(core));
         published.publish(now, true);
-        return published.status();
+        return published;
     }
 }

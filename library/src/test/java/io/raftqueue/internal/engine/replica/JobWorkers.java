@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.replica;
 
+import static io.raftqueue.internal.engine.replica.Bodies.numbered;
 import static io.raftqueue.internal.engine.replica.CommittedJobs.DEAD_LETTERS;
 import static io.raftqueue.internal.engine.replica.CommittedJobs.QUEUE;
 
@@ -18,7 +19,6 @@ import io.raftqueue.internal.model.command.SendingCommand;
 import io.raftqueue.internal.model.command.Setting;
 import io.raftqueue.internal.model.command.StoredMessage;
 import io.raftqueue.internal.model.command.StoredState;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -107,9 +107,10 @@ final class JobWorkers extends CommandWorkers {
             headers.put(ReservedHeaders.NAME, "n" + nodes.random.nextInt(3));
         }
         String retryId = scheduling.isNamed() ? null : "attempt-" + nextValue;
+        MessageBody body = numbered(8 + nodes.random.nextInt(200), nextValue++).withHeaders(headers);
         Command send = new SendingCommand.SendEach(
                 QUEUE,
-                List.of(new SendingCommand.OutgoingMessage(body(headers), -1, -1, scheduling)),
+                List.of(new SendingCommand.OutgoingMessage(body, -1, -1, scheduling)),
                 new SendingCommand.SendMode(true, false, retryId));
         if (retryId != null) {
             repeatable.add(send);
@@ -117,15 +118,9 @@ final class JobWorkers extends CommandWorkers {
         submit(at, send);
     }
 
-    private MessageBody body(Map<String, String> headers) {
-        byte[] payload = ByteBuffer.allocate(8 + nodes.random.nextInt(200))
-                .putLong(nextValue++)
-                .array();
-        return new MessageBody(payload, "application/octet-stream", headers, 0, null);
-    }
-
     private void lease(SimulatedMember at, int max) {
-        submit(at, new DeliveryCommand.Lease(QUEUE, max, 0, 1_000, 7, null, true, 0));
+        var lease = new DeliveryCommand.Lease(QUEUE, max, 0, 1_000, 7, null, true, 0);
+        submit(at, lease, result -> result.parts().forEach(this::hold));
     }
 
     private void settleOne(SimulatedMember at) {
@@ -157,16 +152,6 @@ final class JobWorkers extends CommandWorkers {
                 model.checkMoved(message.id(), MessageCodec.decode(body));
             }
         }
-    }
-
-    @Override
-    public void processResults() {
-        List<Call> done = calls.stream().filter(call -> call.result().isDone()).toList();
-        calls.removeAll(done);
-        done.stream()
-                .filter(call -> !call.result().isCompletedExceptionally())
-                .flatMap(call -> call.result().join().parts().stream())
-                .forEach(this::hold);
     }
 
     private void hold(Result part) {

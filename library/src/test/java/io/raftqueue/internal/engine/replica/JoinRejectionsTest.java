@@ -78,9 +78,7 @@ class JoinRejectionsTest {
 
     @Test
     void eighthVoterIsNotAdded() {
-        var seven = new NodeScenario(new SimulatedNodes(1, 8));
-        seven.nodes.bootstrap(7);
-        seven.awaitLeader();
+        var seven = new NodeScenario(new SimulatedNodes(1, 8), 7);
 
         var join = seven.awaitChange(seven.leader(), Admin.Kind.JOIN, seven.nodes.join(new Begin.AwaitJoin()), 5);
 

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.replica;
 
+import static io.raftqueue.internal.engine.replica.Bodies.numbered;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -10,12 +11,9 @@ import io.raftqueue.internal.engine.net.PeerMessage;
 import io.raftqueue.internal.engine.net.PeerMessage.Admin;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.CommandCodec;
-import io.raftqueue.internal.model.command.MessageBody;
 import io.raftqueue.internal.model.command.Result;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -204,10 +202,8 @@ class JoinerSimulationTest {
         return scenario.requestChange(leader, Admin.Kind.JOIN, joiner, 60);
     }
 
-    /** The simulation's checks identify a message by its first eight bytes. */
     private CompletableFuture<Result> send(int bytes) {
-        byte[] payload = ByteBuffer.allocate(bytes).putLong(random.nextLong()).array();
-        var body = new MessageBody(payload, "application/octet-stream", Map.of(), 0, null);
+        var body = numbered(bytes, random.nextLong());
         return scenario.submit(leader, new Command.Send(NodeScenario.QUEUE, body), SEND_TIMEOUT_SECONDS);
     }
 

@@ -54,11 +54,7 @@ class LateSurvivorScenariosTest {
                 scenario.nodes.members.stream().filter(m -> m != survivor).toList();
         Map<SimulatedMember, SimulatedDisk> backups = new HashMap<>();
         lost.forEach(member -> backups.put(member, member.disk.killed()));
-        scenario.leader()
-                .core
-                .consensus
-                .transferLeadership(survivor.incarnation(), scenario.leader().now());
-        scenario.within(30, () -> scenario.leaderOrNull() == survivor);
+        scenario.elect(survivor);
         scenario.sendInTurn(survivor, 20, 100, 30);
         scenario.killAll();
         scenario.nodes.restored();

@@ -19,6 +19,7 @@ class LeaderDiskSpaceScenariosTest {
     private static final int BIG = 100 << 10;
 
     private final NodeScenario scenario = new NodeScenario(3);
+    private final SimulatedMember leader = scenario.leader();
 
     @Test
     void leaderWithFullDiskTransfersLeadership() {
@@ -43,8 +44,7 @@ class LeaderDiskSpaceScenariosTest {
         scenario.advance(20);
         assertThat(sends).noneMatch(CompletableFuture::isDone);
         for (SimulatedMember m : all) {
-            CompletableFuture<Void> read = new CompletableFuture<>();
-            m.read(read, 10_000_000_000L);
+            CompletableFuture<Void> read = m.read(10_000_000_000L);
             scenario.within(10, read::isDone);
             assertThat(read).isCompleted();
         }
@@ -58,8 +58,7 @@ class LeaderDiskSpaceScenariosTest {
         full.disk.capacity(0);
         assertThat(scenario.awaitResult(scenario.send(scenario.leader(), BIG, 20)))
                 .isInstanceOf(Result.Sent.class);
-        CompletableFuture<Void> read = new CompletableFuture<>();
-        full.read(read, 10_000_000_000L);
+        CompletableFuture<Void> read = full.read(10_000_000_000L);
         scenario.within(3, read::isDone);
         assertThat(read)
                 .failsWithin(Duration.ZERO)
@@ -71,9 +70,8 @@ class LeaderDiskSpaceScenariosTest {
         assertThat(replica.rejection(true)).as("of writes").isInstanceOf(StorageFullException.class);
         assertThat(replica.rejection(false)).as("of reads").isNull();
         full.disk.capacity(Long.MAX_VALUE / 4);
-        CompletableFuture<Void> later = new CompletableFuture<>();
         scenario.within(10, () -> !full.core.consensus.isDiskFull());
-        full.read(later, 10_000_000_000L);
+        CompletableFuture<Void> later = full.read(10_000_000_000L);
         scenario.within(10, later::isDone);
         assertThat(later).isCompleted();
     }
@@ -86,7 +84,6 @@ class LeaderDiskSpaceScenariosTest {
     /** A nearly full disk reclaims taken messages quickly, but not before the caller has read them. */
     @Test
     void unreadBodyIsRetainedOnFullDisk() {
-        SimulatedMember leader = scenario.leader();
         leader.disk.capacity(leader.disk.totalBytes() - leader.disk.usableBytes() + (300 << 10));
         Result.Taken taken = sendAndTake(leader);
         Result.Taken read = sendAndTake(leader);
@@ -102,7 +99,6 @@ class LeaderDiskSpaceScenariosTest {
     /** A client whose response was lost may repeat its take on any member. */
     @Test
     void bodyThatAClientTookThroughAnotherMemberIsRetainedOnFullDisk() {
-        SimulatedMember leader = scenario.leader();
         leader.disk.capacity(leader.disk.totalBytes() - leader.disk.usableBytes() + (300 << 10));
         SimulatedMember other = scenario.followers().get(0);
         scenario.awaitResult(scenario.send(other, 2_000, 20));
@@ -120,7 +116,6 @@ class LeaderDiskSpaceScenariosTest {
     /** The member may learn of its take only from a snapshot, which must then include the body. */
     @Test
     void bodyTakenByPartitionedMemberIsRetainedOnFullDisk() {
-        SimulatedMember leader = scenario.leader();
         SimulatedMember isolated = scenario.followers().get(0);
         leader.disk.capacity(leader.disk.totalBytes() - leader.disk.usableBytes() + (300 << 10));
         scenario.awaitResult(scenario.send(leader, 2_000, 20));

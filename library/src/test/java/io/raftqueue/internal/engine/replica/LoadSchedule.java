@@ -144,7 +144,7 @@ final class LoadSchedule {
 
     private void largeBatch() {
         clients.send(
-                any(),
+                nodes.any(),
                 queue(),
                 IntStream.generate(() -> MAX_MESSAGE_BYTES).limit(15).toArray());
     }
@@ -152,10 +152,6 @@ final class LoadSchedule {
     private long force() {
         boolean hangs = parameters.hangMillis > 0 && random.nextInt(400) == 0;
         return hangs ? parameters.hangMillis * SimulatedNodes.MILLI : parameters.forceMicros * 1_000L;
-    }
-
-    private SimulatedMember any() {
-        return nodes.members.get(random.nextInt(nodes.members.size()));
     }
 
     private String queue() {
@@ -210,26 +206,26 @@ final class LoadSchedule {
 
     private void call() {
         if (parameters.kind == Kind.NOTES) {
-            clients.send(any(), "notes", random.nextInt(20));
+            clients.send(nodes.any(), "notes", random.nextInt(20));
         }
         int roll = random.nextInt(1_000);
         String queue = queue();
         if (roll < 2) {
-            clients.submit(any(), new Command.DeleteQueue(queue));
+            clients.submit(nodes.any(), new Command.DeleteQueue(queue));
         } else if (roll < 6) {
-            clients.submit(any(), new Command.Purge(queue));
+            clients.submit(nodes.any(), new Command.Purge(queue));
         } else if (roll < 10) {
-            clients.submit(any(), new Command.Configure(queue, 0, 0));
+            clients.submit(nodes.any(), new Command.Configure(queue, 0, 0));
         } else if (roll < 100) {
             clients.send(
-                    any(),
+                    nodes.any(),
                     queue,
                     random.ints(2 + random.nextInt(6), 0, 1 + size()).toArray());
         } else {
-            clients.send(any(), queue, size());
+            clients.send(nodes.any(), queue, size());
         }
         if (random.nextDouble() < parameters.takeRatio) {
-            clients.take(any(), queue, 1 + random.nextInt(3));
+            clients.take(nodes.any(), queue, 1 + random.nextInt(3));
         }
     }
 
@@ -273,7 +269,7 @@ final class LoadSchedule {
             if (waiting.isEmpty()) {
                 return;
             }
-            waiting.forEach(queue -> clients.take(any(), queue, 200));
+            waiting.forEach(queue -> clients.take(nodes.any(), queue, 200));
             for (int i = 0; i < 3_000 && clients.waiting() > 0; i++) {
                 advance(10);
             }

@@ -1,9 +1,10 @@
 package io.raftqueue.internal.engine.replica;
 
+import static io.raftqueue.internal.engine.replica.Bodies.numbered;
+
 import io.raftqueue.internal.base.text.ReservedHeaders;
 import io.raftqueue.internal.model.command.CancelMessage;
 import io.raftqueue.internal.model.command.Command;
-import io.raftqueue.internal.model.command.CommandBatch;
 import io.raftqueue.internal.model.command.DeliveryCommand;
 import io.raftqueue.internal.model.command.DeliveryCommand.Delivery;
 import io.raftqueue.internal.model.command.DeliveryCommand.NackType;
@@ -18,7 +19,6 @@ import io.raftqueue.internal.model.command.StoreProgress;
 import io.raftqueue.internal.model.command.StoredOutcome;
 import io.raftqueue.internal.model.command.Subscribe;
 import io.raftqueue.internal.model.command.Subscriptions;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -32,8 +32,7 @@ import java.util.Set;
  * Workers on the two subscribers of a topic, whose messages have groups and tenants. They lease batches and runs, report
  * progress, also with old receipts, postpone and cancel. The checks use only the committed commands and their results.
  */
-final class LongJobWorkers extends CommandWorkers implements CommittedHistory.ApplyListener {
-
+final class LongJobWorkers extends CommandWorkers implements CommittedHistory.CommandListener {
     private static final String TOPIC = "requests";
     private static final List<String> QUEUES = List.of("requests-a", "requests-b");
     private static final long KEEP_MILLIS = 30_000;
@@ -139,16 +138,13 @@ final class LongJobWorkers extends CommandWorkers implements CommittedHistory.Ap
     }
 
     private MessageBody body(int bytes) {
-        return new MessageBody(ByteBuffer.allocate(bytes).putLong(nextValue++).array(), "", Map.of(), 0, null);
+        return numbered(bytes, nextValue++, "", Map.of());
     }
 
     @Override
-    public void applied(long index, long time, CommandBatch batch, List<Result> results) {
-        for (int i = 0; i < results.size(); i++) {
-            Command command = batch.commands().get(i);
-            if (QUEUES.contains(command.queue())) {
-                results.get(i).parts().forEach(part -> applied(command, part));
-            }
+    public void applied(long time, Command command, Result result) {
+        if (QUEUES.contains(command.queue())) {
+            result.parts().forEach(part -> applied(command, part));
         }
     }
 

@@ -2,10 +2,8 @@ package io.raftqueue.internal.engine.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftqueue.NodeStatus;
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
 import io.raftqueue.internal.engine.net.PeerMessage;
-import io.raftqueue.internal.engine.replica.status.PublishedStatus;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.CommandCodec;
 import io.raftqueue.internal.model.command.MessageBody;
@@ -73,6 +71,11 @@ class MakingRoomScenariosTest {
         scenario.compact(leader, held);
     }
 
+    private void startAndFallBehind(int missedMessages) {
+        startCluster();
+        fallBehind(missedMessages);
+    }
+
     private boolean hasCaughtUp() {
         return lagging.up
                 && lagging.core.state().appliedIndex() >= leader.core.log.snapshotIndex()
@@ -99,19 +102,12 @@ class MakingRoomScenariosTest {
         assertThat(scenario.nodes.violations).isEmpty();
     }
 
-    private List<String> notReady() {
-        var published = new PublishedStatus(new CoreStatusSource(lagging.core));
-        published.publish(lagging.now(), true);
-        NodeStatus status = published.status();
-        return status.notReady();
-    }
-
     private void assertDeletesNothing(String reason) {
         for (int second = 0; second < 45; second++) {
             scenario.advance(1);
             assertThat(lagging.core.isDamaged()).isFalse();
-            assertThat(second < 5 || notReady().get(0).contains(reason))
-                    .as("%s after %d s", notReady(), second)
+            assertThat(second < 5 || lagging.status().notReady().get(0).contains(reason))
+                    .as("%s after %d s", lagging.status().notReady(), second)
                     .isTrue();
         }
         assertHoldsBodies(12);
@@ -124,7 +120,7 @@ class MakingRoomScenariosTest {
         fallBehind(1);
         lagging.start();
         scenario.within(10, lagging.core::isDamaged);
-        assertThat(notReady()).singleElement().asString().contains("has deleted its messages");
+        assertThat(lagging.status().notReady()).singleElement().asString().contains("has deleted its messages");
         assertCatchesUp();
         assertThat(lagging.incarnation()).isEqualTo(incarnation);
     }
@@ -132,15 +128,14 @@ class MakingRoomScenariosTest {
     @Test
     @Tag("gate")
     void followerDeletesNothingIfOneCopyDoesNotFit() {
-        startCluster();
-        fallBehind(24);
+        startAndFallBehind(24);
         lagging.start();
         assertDeletesNothing("needs 4 MiB");
 
         lagging.disk.capacity(Long.MAX_VALUE / 4);
         assertCatchesUp();
         scenario.step();
-        assertThat(notReady()).noneMatch(reason -> reason.contains("disk"));
+        assertThat(lagging.status().notReady()).noneMatch(reason -> reason.contains("disk"));
     }
 
     private void letThirdReportDamage() {
@@ -156,8 +151,7 @@ class MakingRoomScenariosTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void followerMakesRoomAfterADamagedVoterHasDied(boolean leaderRestarts) {
-        startCluster();
-        fallBehind(1);
+        startAndFallBehind(1);
         letThirdReportDamage();
         scenario.nodes.crash(third, false);
         if (leaderRestarts) {
@@ -172,8 +166,7 @@ class MakingRoomScenariosTest {
     /** Until the leader has read every body, the damaged log may have the only intact copy of one. */
     @Test
     void besideADamagedVoterOnlyAMeasuredTransferPermitsDeleting() {
-        startCluster();
-        fallBehind(1);
+        startAndFallBehind(1);
         letThirdReportDamage();
         StartupDamage.MISSING_VOTE.apply(lagging.disk);
         List<PeerMessage.SpaceReport> reports = new ArrayList<>();
@@ -189,8 +182,7 @@ class MakingRoomScenariosTest {
     /** The free space does not show the quota, and the leader's reports arrive when the writes of the next attempt succeed. */
     @Test
     void followerMakesRoomUnderAQuotaThatNoWriteReports() {
-        startCluster();
-        fallBehind(8);
+        startAndFallBehind(8);
         SimulatedDisk disk = lagging.disk.capacity(Long.MAX_VALUE / 4);
         long quota = disk.used() + 16 * BYTES;
         lagging.start();
@@ -229,8 +221,7 @@ class MakingRoomScenariosTest {
 
     @Test
     void followerThatHasMadeRoomIsNotElectedAndCatchesUpFromTheNextLeader() {
-        startCluster();
-        fallBehind(1);
+        startAndFallBehind(1);
         lagging.start();
         scenario.within(10, lagging.core::isDamaged);
         scenario.nodes.crash(leader, false);
@@ -243,8 +234,7 @@ class MakingRoomScenariosTest {
     /** The follower keeps asking for the size of a snapshot that the leader cannot read, so that transfer has to time out. */
     @Test
     void followerCatchesUpAfterTheLeadersSnapshotWasDamaged() {
-        startCluster();
-        fallBehind(1);
+        startAndFallBehind(1);
         scenario.network = (to, message) -> !(message instanceof PeerMessage.SpaceRequest);
         lagging.start();
         runUntilTheNextTransferEnds();
@@ -260,16 +250,14 @@ class MakingRoomScenariosTest {
     /** Each read of a chunk then takes longer than the interval of the resends, which must not keep the measurement from running. */
     @Test
     void followerMakesRoomWhileTheLeadersDiskIsBusy() {
-        startCluster();
-        fallBehind(1);
+        startAndFallBehind(1);
         lagging.start();
         assertCatchesUpWithBusyLeader(2);
     }
 
     @Test
     void followerWithRoomCatchesUpWhileTheLeadersDiskIsBusy() {
-        startCluster();
-        fallBehind(1);
+        startAndFallBehind(1);
         lagging.disk.capacity(Long.MAX_VALUE / 4);
         lagging.start();
         assertCatchesUpWithBusyLeader(12);
@@ -306,15 +294,16 @@ class MakingRoomScenariosTest {
             }
         }
         assertThat(leader.leads()).isTrue();
-        assertThat(hasCaughtUp()).as("caught up within 300 s: %s", notReady()).isTrue();
+        assertThat(hasCaughtUp())
+                .as("caught up within 300 s: %s", lagging.status().notReady())
+                .isTrue();
         assertCatchesUp();
     }
 
     /** The change that replaces the third member is not committed until the follower has caught up. */
     @Test
     void followerMakesRoomWhileAMembershipChangeWaitsForIt() {
-        startCluster();
-        fallBehind(1);
+        startAndFallBehind(1);
         scenario.network = (to, message) -> !(message instanceof PeerMessage.SpaceRequest);
         lagging.start();
         scenario.nodes.crash(third, false);
@@ -329,8 +318,7 @@ class MakingRoomScenariosTest {
 
     @Test
     void rejoiningMemberDeletesItsDamagedLogIfItNeedsTheSpace() {
-        startCluster();
-        fallBehind(1);
+        startAndFallBehind(1);
         StartupDamage.MISSING_VOTE.apply(lagging.disk);
         scenario.nodes.start(lagging);
         assertCatchesUp();
@@ -339,13 +327,12 @@ class MakingRoomScenariosTest {
     @Test
     @Tag("gate")
     void rejoiningMemberKeepsItsDamagedLogUntilItsRemovalIsCommitted() {
-        startCluster();
-        fallBehind(1);
+        startAndFallBehind(1);
         StartupDamage.MISSING_VOTE.apply(lagging.disk);
         scenario.network = (to, message) -> to != third || !message.isBulk();
         scenario.nodes.start(lagging);
         scenario.advance(15);
-        assertThat(notReady().get(0)).contains("the disk is too small");
+        assertThat(lagging.status().notReady().get(0)).contains("the disk is too small");
         assertThat(lagging.disk.list()).contains("damaged-log-000000000001.seg");
 
         scenario.network = (to, message) -> true;
@@ -367,8 +354,7 @@ class MakingRoomScenariosTest {
     }
 
     private boolean crashesAt(int operation, SimulatedDisk.Fault fault) {
-        startCluster();
-        fallBehind(1);
+        startAndFallBehind(1);
         lagging.start();
         lagging.disk.faultIn(operation, fault);
         scenario.within(90, () -> !lagging.up || hasCaughtUp());

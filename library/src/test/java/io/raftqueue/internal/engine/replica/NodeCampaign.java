@@ -2,22 +2,22 @@ package io.raftqueue.internal.engine.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import ch.qos.logback.classic.Level;
-import ch.qos.logback.classic.Logger;
 import com.sun.management.OperatingSystemMXBean;
 import java.lang.management.ManagementFactory;
 import java.util.BitSet;
 import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.function.BiFunction;
 import java.util.function.LongFunction;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
-import org.slf4j.LoggerFactory;
 
 /** Runs whole-node schedules with consecutive seeds, stops at the first failure, and reports the coverage. */
 final class NodeCampaign {
@@ -95,11 +95,8 @@ final class NodeCampaign {
     }
 
     private void run(int threads, Predicate<NodeSchedule.Outcome> isFailure, LongFunction<NodeSchedule> schedule) {
-        Logger product = (Logger) LoggerFactory.getLogger("io.raftqueue");
-        Level before = product.getLevel();
-        product.setLevel(Level.OFF); // the logs of members under fault injection are noise
         ExecutorService pool = Executors.newFixedThreadPool(threads);
-        try {
+        try (var silent = new SuppressedLogging()) {
             for (Future<?> worker : IntStream.range(0, threads)
                     .mapToObj(i -> pool.submit(() -> work(isFailure, schedule)))
                     .toList()) {
@@ -109,7 +106,6 @@ final class NodeCampaign {
             throw new IllegalStateException("the campaign aborted near seed " + next, e);
         } finally {
             pool.shutdownNow();
-            product.setLevel(before);
         }
         end = ProgressSample.now(schedules);
     }
@@ -194,6 +190,24 @@ final class NodeCampaign {
             System.out.println(explain(failure, schedule));
         }
         assertThat(failure).isNull();
+    }
+
+    /** Runs schedules of three voters with these workers. None may fail, and together they must reach every event. */
+    static <E extends Enum<E>> void assertWorkersReach(
+            Class<E> events,
+            int schedules,
+            int settlesOneIn,
+            BiFunction<SimulatedNodes, Set<E>, SimulatedWorkers> workers) {
+        Set<E> seen = EnumSet.noneOf(events);
+        NodeCampaign campaign = run(Long.getLong("simulation.seed", 1), schedules, seed -> {
+            var schedule = new NodeSchedule(seed, 3);
+            schedule.settlesOneIn = settlesOneIn;
+            schedule.nodes.workers = workers.apply(schedule.nodes, seen);
+            return schedule;
+        });
+        System.out.println("with " + events.getEnclosingClass().getSimpleName() + ": " + campaign.summary());
+        assertThat(campaign.failure).isNull();
+        assertThat(seen).containsExactlyInAnyOrder(events.getEnumConstants());
     }
 
     /** Shrinks the failing schedule and returns its trace. */

@@ -1,10 +1,11 @@
 package io.raftqueue.internal.engine.replica;
 
+import static io.raftqueue.internal.engine.replica.Bodies.numbered;
+
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.OverloadedException;
 import io.raftqueue.internal.engine.replica.call.ClientSession;
 import io.raftqueue.internal.model.command.Command;
-import io.raftqueue.internal.model.command.MessageBody;
 import io.raftqueue.internal.model.command.MessageCodec;
 import io.raftqueue.internal.model.command.ReplicatedQueueStats;
 import io.raftqueue.internal.model.command.Result;
@@ -68,9 +69,7 @@ final class NodeClients {
      */
     void send(int client, SimulatedMember at, int queue, int bytes, long millis) {
         long value = nextValue++;
-        byte[] payload = ByteBuffer.allocate(bytes).putLong(value).array();
-        MessageBody body = new MessageBody(payload, "application/octet-stream", Map.of(), 0, null);
-        submit(client, at, queue, value, new Command.Send(QUEUES.get(queue), body), millis);
+        submit(client, at, queue, value, new Command.Send(QUEUES.get(queue), numbered(bytes, value)), millis);
     }
 
     void take(int client, SimulatedMember at) {

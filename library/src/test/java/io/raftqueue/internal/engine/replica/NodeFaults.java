@@ -4,11 +4,12 @@ import io.raftqueue.internal.engine.consensus.Configuration;
 import io.raftqueue.internal.engine.consensus.Member;
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk.Fault;
 import io.raftqueue.internal.engine.net.PeerMessage.Admin;
-import java.util.concurrent.CompletableFuture;
 import java.util.random.RandomGenerator;
 
 /** Injects the faults of a {@link NodeSchedule}. */
 final class NodeFaults {
+    private static final long CHANGE_TIMEOUT_NANOS = 5_000 * SimulatedNodes.MILLI;
+
     private final SimulatedNodes nodes;
     private final RandomGenerator random;
     private final NodeDelivery delivery;
@@ -21,12 +22,8 @@ final class NodeFaults {
         this.random = random;
     }
 
-    private SimulatedMember any() {
-        return nodes.members.get(random.nextInt(nodes.members.size()));
-    }
-
     void inject(int roll) {
-        SimulatedMember m = any();
+        SimulatedMember m = nodes.any();
         if (roll < 16) {
             if (!m.up) {
                 nodes.start(m);
@@ -92,8 +89,8 @@ final class NodeFaults {
     }
 
     private void partition() {
-        SimulatedMember a = any();
-        SimulatedMember b = any();
+        SimulatedMember a = nodes.any();
+        SimulatedMember b = nodes.any();
         boolean oneWay = random.nextInt(4) == 0;
         nodes.coverage.add(oneWay ? CoverageEvent.ONE_WAY : CoverageEvent.PARTITION);
         for (SimulatedMember o : nodes.members) {
@@ -223,8 +220,8 @@ final class NodeFaults {
         if (!wiped && nodes.damage == null && random.nextInt(6) == 0 && wipe()) {
             return;
         }
-        SimulatedMember m = any();
-        SimulatedMember other = any();
+        SimulatedMember m = nodes.any();
+        SimulatedMember other = nodes.any();
         if (!SimulatedNodes.isRunning(m) || m.core.membership.cluster().id() == null) {
             return;
         }
@@ -233,35 +230,13 @@ final class NodeFaults {
             nodes.join();
             runBriefly();
         } else if (mayRemove(other)) {
-            nodes.run(
-                    m,
-                    () -> m.core.membership
-                            .requests()
-                            .add(
-                                    Admin.Kind.REMOVE,
-                                    other.name,
-                                    "",
-                                    false,
-                                    new CompletableFuture<>(),
-                                    m.now() + 5_000_000_000L,
-                                    m.now()));
+            nodes.run(m, () -> m.requestChange(Admin.Kind.REMOVE, other.name, "", CHANGE_TIMEOUT_NANOS));
             removalRequestedAt = nodes.now;
             nodes.coverage.add(CoverageEvent.REMOVAL);
             nodes.log(() -> m.name + " is asked to remove " + other.name);
             runBriefly();
         } else {
-            nodes.run(
-                    m,
-                    () -> m.core.membership
-                            .requests()
-                            .add(
-                                    Admin.Kind.JOIN,
-                                    other.name,
-                                    other.address,
-                                    false,
-                                    new CompletableFuture<>(),
-                                    m.now() + 5_000_000_000L,
-                                    m.now()));
+            nodes.run(m, () -> m.requestChange(Admin.Kind.JOIN, other.name, other.address, CHANGE_TIMEOUT_NANOS));
         }
     }
 
@@ -302,7 +277,7 @@ final class NodeFaults {
     }
 
     private boolean wipe() {
-        SimulatedMember victim = any();
+        SimulatedMember victim = nodes.any();
         Configuration c = victim.up ? victim.core.consensus.configuration() : null;
         boolean removing = nodes.now - removalRequestedAt < 10_000 * SimulatedNodes.MILLI;
         if (removing

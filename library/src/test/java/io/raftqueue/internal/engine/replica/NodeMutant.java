@@ -28,10 +28,7 @@ record NodeMutant(String name, String row, @Nullable Mutant consensusMutant, Con
                 Mutant.KNOWS_MEMBERS_BY_NAME_ONLY,
                 nodes -> nodes.identityByName = true));
         all.add(new NodeMutant("SESSIONS_OFF", "sessions", Mutant.SESSIONS_OFF, nodes -> nodes.sessions = false));
-        all.add(new NodeMutant("KEEPS_THE_WHOLE_LOG", "resources", null, nodes -> {
-            nodes.logOptions = nodes.logOptions.withRetainedBytes(Long.MAX_VALUE);
-            nodes.onTick = m -> m.core.log.retainFrom(0);
-        }));
+        all.add(new NodeMutant("KEEPS_THE_WHOLE_LOG", "resources", null, NodeMutant::keepWholeLog));
         all.add(new NodeMutant(
                 "CALLERS_KEEP_WHAT_THEY_PUT_BACK",
                 "the checker",
@@ -46,6 +43,11 @@ record NodeMutant(String name, String row, @Nullable Mutant consensusMutant, Con
 
     static NodeMutant of(String name) {
         return all().stream().filter(m -> m.name().equals(name)).findFirst().orElseThrow();
+    }
+
+    static void keepWholeLog(SimulatedNodes nodes) {
+        nodes.logOptions = nodes.logOptions.withRetainedBytes(Long.MAX_VALUE);
+        nodes.onTick = m -> m.core.log.retainFrom(0);
     }
 
     private static NodeMutant corruptHistory(

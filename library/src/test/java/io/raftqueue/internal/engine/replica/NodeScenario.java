@@ -1,15 +1,14 @@
 package io.raftqueue.internal.engine.replica;
 
+import static io.raftqueue.internal.engine.replica.Bodies.zeros;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.JoinOutcome;
 import io.raftqueue.internal.engine.net.PeerMessage;
 import io.raftqueue.internal.engine.net.PeerMessage.Admin;
 import io.raftqueue.internal.model.command.Command;
-import io.raftqueue.internal.model.command.MessageBody;
 import io.raftqueue.internal.model.command.Result;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
@@ -42,6 +41,13 @@ final class NodeScenario {
         awaitLeader();
     }
 
+    /** Bootstraps a cluster with the options that the nodes have, and waits for a leader. */
+    NodeScenario(SimulatedNodes nodes, int voters) {
+        this(nodes);
+        nodes.bootstrap(voters);
+        awaitLeader();
+    }
+
     /** Starts no member. */
     NodeScenario(SimulatedNodes nodes) {
         this.nodes = nodes;
@@ -50,10 +56,7 @@ final class NodeScenario {
 
     @Nullable
     SimulatedMember leaderOrNull() {
-        return nodes.members.stream()
-                .filter(m -> SimulatedNodes.isRunning(m) && m.leads() && m.core.ready())
-                .findFirst()
-                .orElse(null);
+        return nodes.servingLeader();
     }
 
     SimulatedMember leader() {
@@ -66,8 +69,7 @@ final class NodeScenario {
     }
 
     CompletableFuture<Result> send(SimulatedMember at, int bytes, long seconds) {
-        MessageBody body = new MessageBody(new byte[bytes], "application/octet-stream", Map.of(), 0, null);
-        return submit(at, new Command.Send(QUEUE, body), seconds);
+        return submit(at, new Command.Send(QUEUE, zeros(bytes)), seconds);
     }
 
     CompletableFuture<Result> submit(SimulatedMember at, Command command, long seconds) {
@@ -96,6 +98,19 @@ final class NodeScenario {
         nodes.members.forEach(member -> nodes.crash(member, false));
     }
 
+    /** Cuts the power of all members, starts them, and waits for a leader. */
+    void restartAllAfterPowerCut() {
+        nodes.members.forEach(member -> nodes.crash(member, true));
+        nodes.members.forEach(SimulatedMember::start);
+        within(60, () -> leaderOrNull() != null);
+    }
+
+    /** Transfers leadership to the member, and waits until it is ready. */
+    void elect(SimulatedMember next) {
+        leader().core.consensus.transferLeadership(next.incarnation(), leader().now());
+        within(30, () -> leaderOrNull() == next);
+    }
+
     /** Has the leader write a snapshot, and waits until its log no longer has this entry. */
     void compact(SimulatedMember leader, long index) {
         var unused = leader.core.snapshots.take();
@@ -120,19 +135,7 @@ final class NodeScenario {
     /** Sends a join or remove request to a member. */
     CompletableFuture<JoinOutcome> requestChange(
             SimulatedMember via, Admin.Kind kind, SimulatedMember target, long seconds) {
-        CompletableFuture<JoinOutcome> outcome = new CompletableFuture<>();
-        via.core
-                .membership
-                .requests()
-                .add(
-                        kind,
-                        target.name,
-                        target.address,
-                        false,
-                        outcome,
-                        via.now() + seconds * 1_000_000_000L,
-                        via.now());
-        return outcome;
+        return via.requestChange(kind, target.name, target.address, seconds * 1_000_000_000L);
     }
 
     /** Runs the cluster until the call completes, and returns its result. */

@@ -139,10 +139,6 @@ final class NodeSchedule {
         nodes.reportViolation(STUCK + "no leader at the beginning");
     }
 
-    private SimulatedMember any() {
-        return nodes.members.get(random.nextInt(nodes.members.size()));
-    }
-
     private void step(int number) {
         nodes.log(() -> "-- step " + number);
         if (nodes.damage != null) {
@@ -150,14 +146,14 @@ final class NodeSchedule {
         }
         int roll = random.nextInt(1000);
         if (nodes.workers != null && roll >= 720 && roll < 920) {
-            SimulatedMember m = any();
+            SimulatedMember m = nodes.any();
             if (SimulatedNodes.isRunning(m) && m.core.membership.cluster().id() != null) {
                 nodes.workers.call(m);
             }
         } else if (roll < 560) {
             delivery.deliverOne();
         } else if (roll < 640) {
-            SimulatedMember m = any();
+            SimulatedMember m = nodes.any();
             if (SimulatedNodes.isRunning(m)) {
                 nodes.run(
                         m,
@@ -170,14 +166,14 @@ final class NodeSchedule {
         } else if (roll < 880) {
             client();
         } else if (roll < 920) {
-            SimulatedMember m = any();
+            SimulatedMember m = nodes.any();
             if (SimulatedNodes.isRunning(m) && m.core.membership.cluster().id() != null) {
                 queues.call(m);
             }
         } else if (roll < 925) {
             nodes.clients.cancelOne();
         } else if (roll < 940) {
-            SimulatedMember m = any();
+            SimulatedMember m = nodes.any();
             if (SimulatedNodes.isRunning(m)) {
                 nodes.clients.read(m);
             }
@@ -189,7 +185,7 @@ final class NodeSchedule {
     private void client() {
         int client = random.nextInt(CLIENTS);
         boolean busy = nodes.clients.calls.stream().anyMatch(c -> c.client() == client);
-        SimulatedMember m = any();
+        SimulatedMember m = nodes.any();
         if ((busy && client > 0)
                 || !SimulatedNodes.isRunning(m)
                 || m.core.membership.cluster().id() == null) {

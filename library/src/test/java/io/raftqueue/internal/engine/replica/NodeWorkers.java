@@ -1,5 +1,7 @@
 package io.raftqueue.internal.engine.replica;
 
+import static io.raftqueue.internal.engine.replica.Bodies.numbered;
+
 import io.raftqueue.internal.engine.replica.CommittedDeliveries.Job;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.DeliveryCommand;
@@ -20,7 +22,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,9 +29,8 @@ import org.jspecify.annotations.Nullable;
  * extend leases, or die holding them. This class checks what workers observe, and {@link CommittedDeliveries} checks
  * the log.
  */
-final class NodeWorkers implements SimulatedWorkers {
+final class NodeWorkers extends CommandWorkers {
     static final String QUEUE = "jobs";
-    private static final long TIMEOUT_NANOS = 120_000 * SimulatedNodes.MILLI;
     private static final int MAX_DELIVERIES = 4;
     private static final int SIZES = 13;
     /** The maximum clock rate of any member. */
@@ -58,23 +58,11 @@ final class NodeWorkers implements SimulatedWorkers {
     /** A delivery that a worker holds. */
     private record Held(long queueUid, Delivery delivery) {}
 
-    /**
-     * @param calledAt the simulated time of the call
-     */
-    private record Call(
-            SimulatedMember at,
-            Command command,
-            long calledAt,
-            Set<Long> doneBefore,
-            CompletableFuture<Result> result) {}
-
     /** A redelivery of a message whose holder sent no ack or nack. */
     private record Redelivery(Delivery expired, long at) {}
 
-    private final SimulatedNodes nodes;
     private final Tally tally;
     private final CommittedDeliveries model;
-    private final List<Call> calls = new ArrayList<>();
     private final List<Held> held = new ArrayList<>();
     /** The IDs of messages whose ack succeeded. */
     private final Set<Long> done = new HashSet<>();
@@ -88,7 +76,7 @@ final class NodeWorkers implements SimulatedWorkers {
     private long drainStartedAt;
 
     NodeWorkers(SimulatedNodes nodes, Tally tally) {
-        this.nodes = nodes;
+        super(nodes);
         this.tally = tally;
         model = new CommittedDeliveries(
                 QUEUE,
@@ -146,14 +134,14 @@ final class NodeWorkers implements SimulatedWorkers {
 
     /** Edits a dead letter, or ends a lease or delay, as this member sees them. The edit changes only the size. */
     private void repair(SimulatedMember at, boolean edit) {
-        if (!SimulatedNodes.isRunning(at) || at.isOff()) {
+        if (isDown(at)) {
             return;
         }
         Set<StoredState> states = edit ? StoredState.DEAD : EnumSet.of(StoredState.LEASED, StoredState.DELAYED);
         for (StoredMessage message : at.core.state().messages(QUEUE, states, 0, 1)) {
             Job job = model.job(message.id());
             if (edit && job != null) {
-                submit(at, new DeliveryCommand.RequeueEdited(QUEUE, message.id(), body(64, job.value)));
+                submit(at, new DeliveryCommand.RequeueEdited(QUEUE, message.id(), numbered(64, job.value)));
             } else if (!edit) {
                 submit(at, new DeliveryCommand.MakeReady(QUEUE, message.id()));
             }
@@ -161,35 +149,31 @@ final class NodeWorkers implements SimulatedWorkers {
     }
 
     private MessageBody body(int bytes) {
-        return body(bytes, nextValue++);
-    }
-
-    private static MessageBody body(int bytes, long value) {
-        byte[] payload = ByteBuffer.allocate(bytes).putLong(value).array();
-        return new MessageBody(payload, "application/octet-stream", Map.of(), 0, null);
+        return numbered(bytes, nextValue++);
     }
 
     private void lease(SimulatedMember at, int max, long millis) {
-        submit(
-                at,
-                new DeliveryCommand.Lease(
-                        QUEUE,
-                        max,
-                        0,
-                        millis == 0 ? 1_500 : millis,
-                        at.core.stateWatcher.secret() == 0 ? 7 : 0,
-                        max == 1 ? null : "batch-worker"));
+        long leaseMillis = millis == 0 ? 1_500 : millis;
+        long secret = at.core.stateWatcher.secret() == 0 ? 7 : 0;
+        var lease = new DeliveryCommand.Lease(QUEUE, max, 0, leaseMillis, secret, max == 1 ? null : "batch-worker");
+        long calledAt = nodes.now;
+        Set<Long> doneBefore = Set.copyOf(done);
+        submit(at, lease, result -> {
+            if (result instanceof Result.Leased leased) {
+                for (int i = 0; i < leased.count(); i++) {
+                    leased(at, calledAt, doneBefore, leased, i);
+                }
+            }
+        });
     }
 
     private void settleOne(SimulatedMember at, Held one) {
         List<Delivery> deliveries = List.of(one.delivery());
         int roll = nodes.random.nextInt(100);
         if (roll < 55) {
-            submit(at, new DeliveryCommand.Ack(QUEUE, one.queueUid(), deliveries));
+            ack(at, one);
         } else if (roll < 65) {
-            submit(
-                    at,
-                    new DeliveryCommand.Extend(QUEUE, one.queueUid(), deliveries, 1_000 + nodes.random.nextInt(3_000)));
+            extend(at, one, 1_000 + nodes.random.nextInt(3_000));
             held.add(one);
         } else if (roll < 85) {
             NackType ending = roll < 75 ? NackType.RETRY : roll < 80 ? NackType.RELEASE : NackType.REJECT;
@@ -199,81 +183,60 @@ final class NodeWorkers implements SimulatedWorkers {
         } // otherwise the worker dies
     }
 
-    private void submit(SimulatedMember at, Command command) {
-        CompletableFuture<Result> result = new CompletableFuture<>();
-        nodes.log(() ->
-                "a worker at " + at.name + " asks for " + command.getClass().getSimpleName() + " "
-                        + (command instanceof DeliveryCommand.Ack ack ? ack.deliveries() : ""));
-        calls.add(new Call(at, command, nodes.now, Set.copyOf(done), result));
-        at.submit(command, result, TIMEOUT_NANOS);
-    }
-
-    @Override
-    public void processResults() {
-        for (int i = 0; i < calls.size(); ) {
-            Call c = calls.get(i);
-            if (!c.result().isDone()) {
-                i++;
-                continue;
-            }
-            calls.remove(i);
-            if (!c.result().isCompletedExceptionally()) {
-                answered(c, c.result().join());
-            }
-        }
-    }
-
-    private void answered(Call c, Result result) {
-        if (result instanceof Result.Leased leased) {
-            for (int i = 0; i < leased.count(); i++) {
-                leased(c, leased, i);
-            }
-        } else if (result instanceof Result.Settled settled) {
-            settled(c, settled);
-        }
-    }
-
-    private void leased(Call c, Result.Leased leased, int i) {
+    private void leased(SimulatedMember at, long calledAt, Set<Long> doneBefore, Result.Leased leased, int i) {
         long id = leased.firstId() + i;
         Delivery delivery = new Delivery(id, leased.entry());
-        if (c.doneBefore().contains(id)) {
+        if (doneBefore.contains(id)) {
             nodes.reportViolation("delivery: message " + id + " was reported as acknowledged before a lease request to "
-                    + c.at().name + ", which delivered it again");
+                    + at.name + ", which delivered it again");
         }
-        guaranteedUntil.merge(
-                delivery, c.calledAt() + leased.leaseMillis() * SimulatedNodes.MILLI / MAX_CLOCK_RATE, Math::max);
+        guarantee(delivery, calledAt, leased.leaseMillis());
         held.add(new Held(leased.queueUid(), delivery));
-        if (!c.at().isOff()) {
-            read(c.at(), id, leased.bodyQueue(), leased.firstBody() + i);
+        if (!at.isOff()) {
+            read(at, id, leased.bodyQueue(), leased.firstBody() + i);
         }
     }
 
-    private void settled(Call c, Result.Settled settled) {
-        List<Delivery> deliveries = c.command() instanceof DeliveryCommand.Ack ack
-                ? ack.deliveries()
-                : c.command() instanceof DeliveryCommand.Extend extend ? extend.deliveries() : List.of();
-        for (int i = 0; i < deliveries.size(); i++) {
-            if (settled.stale().contains(i)) {
-                continue;
+    private void guarantee(Delivery delivery, long calledAt, long millis) {
+        guaranteedUntil.merge(delivery, calledAt + millis * SimulatedNodes.MILLI / MAX_CLOCK_RATE, Math::max);
+    }
+
+    private static boolean isAccepted(Result result) {
+        return result instanceof Result.Settled settled && settled.stale().isEmpty();
+    }
+
+    private void extend(SimulatedMember at, Held one, long millis) {
+        long calledAt = nodes.now;
+        submit(at, new DeliveryCommand.Extend(QUEUE, one.queueUid(), List.of(one.delivery()), millis), result -> {
+            if (isAccepted(result)) {
+                guarantee(one.delivery(), calledAt, millis);
             }
-            Delivery delivery = deliveries.get(i);
-            if (c.command() instanceof DeliveryCommand.Extend extend) {
-                double until = c.calledAt() + extend.leaseMillis() * SimulatedNodes.MILLI / MAX_CLOCK_RATE;
-                guaranteedUntil.merge(delivery, until, Math::max);
-            } else {
-                done.add(delivery.id());
-                Job job = model.job(delivery.id());
+        });
+    }
+
+    private void ack(SimulatedMember at, Held one) {
+        long id = one.delivery().id();
+        submit(at, new DeliveryCommand.Ack(QUEUE, one.queueUid(), List.of(one.delivery())), result -> {
+            if (isAccepted(result)) {
+                done.add(id);
+                Job job = model.job(id);
                 if (job == null || !job.acked) {
-                    nodes.reportViolation("acknowledged: reported to the worker of message " + delivery.id()
-                            + ", but no member committed it");
+                    nodes.reportViolation(
+                            "acknowledged: reported to the worker of message " + id + ", but no member committed it");
                 }
             }
-        }
+        });
+    }
+
+    /** The whole command would print the bodies. */
+    @Override
+    String describe(Command command) {
+        return command.tag() + (command instanceof DeliveryCommand.Ack ack ? " " + ack.deliveries() : "");
     }
 
     /** Checks that the member can read every message that is still in the queue. */
     private void readAll(SimulatedMember at) {
-        if (!SimulatedNodes.isRunning(at) || at.isOff()) {
+        if (isDown(at)) {
             return;
         }
         for (StoredMessage m :
@@ -301,13 +264,7 @@ final class NodeWorkers implements SimulatedWorkers {
     @Override
     public void abandonCalls(SimulatedMember gone) {
         processResults();
-        calls.removeIf(c -> c.at() == gone);
-    }
-
-    @Override
-    public boolean answered(List<SimulatedMember> activeMembers) {
-        calls.removeIf(c -> !activeMembers.contains(c.at()));
-        return calls.isEmpty();
+        super.abandonCalls(gone);
     }
 
     /** Returns whether the queue is empty. If not, leases and acks messages and requeues dead letters. */
@@ -326,23 +283,14 @@ final class NodeWorkers implements SimulatedWorkers {
         model.compare(stats);
         requireLeasesExpired(leader);
         SimulatedMember at = activeMembers.get(nodes.random.nextInt(activeMembers.size()));
-        for (Held one : held) {
-            submit(at, new DeliveryCommand.Ack(QUEUE, one.queueUid(), List.of(one.delivery())));
-        }
+        held.forEach(one -> ack(at, one));
         held.clear();
         if (stats.depth() > 0) {
             lease(at, 100, 5_000);
         } else if (stats.deliveries().dead() > 0) {
             submit(at, new DeliveryCommand.Requeue(QUEUE, 0, 100));
         }
-        return remaining(stats) == 0;
-    }
-
-    private static long remaining(ReplicatedQueueStats stats) {
-        return stats.depth()
-                + stats.deliveries().leased()
-                + stats.deliveries().delayed()
-                + stats.deliveries().dead();
+        return stats.totalMessages() == 0;
     }
 
     /** Checks that, with a live leader, no lease lasts much longer than it should. */

@@ -79,10 +79,7 @@ class OperationalMutantsTest {
         THE_DISK_HOLDS_UP_ITS_LEADER(Kind.HANGING_DISK, "election: ", nodes -> nodes.asyncFsync = false),
         ALL_UNDER_WAY_GOES_AGAIN_BY_THE_CLOCK(
                 Kind.SATURATED, "resources: ", nodes -> nodes.onTick = OperationalMutantsTest::resendAll),
-        THE_WHOLE_LOG_IS_KEPT_FOR_OTHERS(Kind.MIXED, "resources: ", nodes -> {
-            nodes.logOptions = nodes.logOptions.withRetainedBytes(Long.MAX_VALUE);
-            nodes.onTick = m -> m.core.log.retainFrom(0);
-        }),
+        THE_WHOLE_LOG_IS_KEPT_FOR_OTHERS(Kind.MIXED, "resources: ", NodeMutant::keepWholeLog),
         WHAT_IS_MOSTLY_DEAD_STAYS(
                 Kind.NOTES, "resources: ", nodes -> nodes.onTick = m -> m.disk.rejectFilesWithPrefix("carried"));
 

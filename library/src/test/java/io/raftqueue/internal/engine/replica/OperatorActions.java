@@ -1,5 +1,7 @@
 package io.raftqueue.internal.engine.replica;
 
+import static io.raftqueue.internal.engine.replica.Failures.failureOf;
+
 import io.raftqueue.JoinOutcome;
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.internal.base.text.NodeOption;
@@ -210,16 +212,12 @@ final class OperatorActions {
         clients.abandonCalls(m); // it may still be running, and its calls end with it
         m.wipe();
         if (m.begin instanceof Begin.Bootstrap) {
-            m.begin = joinsNeighbour(m);
+            m.begin = new Begin.Join(neighbour(m).address);
         }
     }
 
     private SimulatedMember neighbour(SimulatedMember m) {
         return nodes.members.get((m.slot + 1) % VOTERS);
-    }
-
-    private Begin joinsNeighbour(SimulatedMember m) {
-        return new Begin.Join(neighbour(m).address);
     }
 
     /** Restarts with unchanged command lines after a majority of the disks is lost. No member may report ready. */
@@ -335,7 +333,7 @@ final class OperatorActions {
 
     void exchangeAddresses() {
         SimulatedMember one = schedule.any();
-        SimulatedMember other = nodes.members.get((one.slot + 1) % VOTERS);
+        SimulatedMember other = neighbour(one);
         stop(one);
         stop(other);
         String address = one.address;
@@ -353,7 +351,7 @@ final class OperatorActions {
 
     void removeAndRejoin() {
         SimulatedMember m = schedule.any();
-        SimulatedMember via = nodes.members.get((m.slot + 1) % VOTERS);
+        SimulatedMember via = neighbour(m);
         leaving = m;
         CompletableFuture<?> removed = request(via, Admin.Kind.REMOVE, m);
         schedule.within("the removal of " + m.name, removed::isDone);
@@ -421,18 +419,12 @@ final class OperatorActions {
         CompletableFuture<JoinOutcome> removed = request(via, Admin.Kind.REMOVE, m);
         schedule.within("the removal of " + m.name, removed::isDone);
         if (removed.isCompletedExceptionally()) {
-            nodes.reportViolation("removal of " + m.name + ": "
-                    + removed.handle((done, reason) -> reason).join());
+            nodes.reportViolation("removal of " + m.name + ": " + failureOf(removed));
         }
     }
 
     static CompletableFuture<JoinOutcome> request(SimulatedMember via, Admin.Kind kind, SimulatedMember target) {
-        CompletableFuture<JoinOutcome> outcome = new CompletableFuture<>();
-        via.core
-                .membership
-                .requests()
-                .add(kind, target.name, target.address, false, outcome, via.now() + 30_000_000_000L, via.now());
         via.dirty = true;
-        return outcome;
+        return via.requestChange(kind, target.name, target.address, 30_000_000_000L);
     }
 }

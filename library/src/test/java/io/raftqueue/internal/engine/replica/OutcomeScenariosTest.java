@@ -57,9 +57,7 @@ class OutcomeScenariosTest {
         assertThat(recorded).isEmpty();
 
         keepOutcomes(60_000);
-        SimulatedMember restarted = scenario.followers().get(0);
-        scenario.nodes.crash(restarted, false);
-        scenario.nodes.start(restarted);
+        scenario.nodes.restart(scenario.followers().get(0));
         scenario.advance(3);
         assertThat(recorded)
                 .containsExactlyInAnyOrderElementsOf(scenario.nodes.members.stream()

@@ -1,8 +1,10 @@
 package io.raftqueue.internal.engine.replica;
 
+import static io.raftqueue.internal.engine.replica.Bodies.numbered;
+
+import io.raftqueue.internal.engine.queue.TestCommands;
 import io.raftqueue.internal.model.command.AckWithResults;
 import io.raftqueue.internal.model.command.Command;
-import io.raftqueue.internal.model.command.CommandBatch;
 import io.raftqueue.internal.model.command.ConfigureOptions;
 import io.raftqueue.internal.model.command.DeliveryCommand;
 import io.raftqueue.internal.model.command.DeliveryCommand.Delivery;
@@ -17,7 +19,6 @@ import io.raftqueue.internal.model.command.Result;
 import io.raftqueue.internal.model.command.Rewrite;
 import io.raftqueue.internal.model.command.Setting;
 import io.raftqueue.internal.model.command.StoredOutcome;
-import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -33,7 +34,7 @@ import java.util.concurrent.CompletableFuture;
  * results. Callers wait for outcomes on any member. It derives from the committed log how each message has ended, and checks
  * what each member reports and reads from its own log.
  */
-final class OutcomeWorkers extends CommandWorkers implements CommittedHistory.ApplyListener {
+final class OutcomeWorkers extends CommandWorkers implements CommittedHistory.CommandListener {
     private static final String QUEUE = "exports";
     private static final String DEAD = "exports-dead";
     private static final long KEEP_MILLIS = 30_000;
@@ -128,7 +129,7 @@ final class OutcomeWorkers extends CommandWorkers implements CommittedHistory.Ap
     }
 
     private MessageBody body(int bytes) {
-        return new MessageBody(ByteBuffer.allocate(bytes).putLong(nextValue++).array(), "", Map.of(), 0, null);
+        return numbered(bytes, nextValue++, "", Map.of());
     }
 
     private void await(SimulatedMember at, long id) {
@@ -140,23 +141,16 @@ final class OutcomeWorkers extends CommandWorkers implements CommittedHistory.Ap
     }
 
     @Override
-    public void applied(long index, long time, CommandBatch batch, List<Result> results) {
-        for (int i = 0; i < results.size(); i++) {
-            if (batch.commands().get(i).queue().equals(QUEUE)) {
-                applied(batch.commands().get(i), results.get(i));
-            }
+    public void applied(long time, Command command, Result result) {
+        if (!command.queue().equals(QUEUE)) {
+            return;
         }
-    }
-
-    private void applied(Command command, Result result) {
         if (result instanceof Result.Sent sent) {
             nextId = sent.firstId() + sent.count();
         } else if (result instanceof Result.Leased leased) {
             uid = leased.queueUid();
-            for (int i = 0; i < leased.count(); i++) {
-                deliveries.add(new Delivery(leased.firstId() + i, leased.entry()));
-                unsettled.add(deliveries.get(deliveries.size() - 1));
-            }
+            deliveries.addAll(TestCommands.deliveries(leased));
+            unsettled.addAll(TestCommands.deliveries(leased));
         } else if (result instanceof Result.Taken taken) {
             for (int i = 0; i < taken.count(); i++) {
                 endings.put(taken.firstId() + i, new Ending(OutcomeKind.TAKEN, null));

@@ -73,13 +73,6 @@ class PutBackScenariosTest {
         }
     }
 
-    private void restartAll() {
-        List<SimulatedMember> all = List.copyOf(scenario.nodes.members);
-        all.forEach(member -> scenario.nodes.crash(member, true));
-        all.forEach(SimulatedMember::start);
-        scenario.within(60, () -> scenario.leaderOrNull() != null);
-    }
-
     @Test
     void returnedMessageSurvivesReclamationAndClusterRestart() {
         send(1, 2, 3, 4);
@@ -87,7 +80,7 @@ class PutBackScenariosTest {
         putBack(taken, 3);
         putBack(taken, 1);
         scenario.nodes.members.forEach(this::reclaim);
-        restartAll();
+        scenario.restartAllAfterPowerCut();
 
         assertReadable(scenario.leader(), take(9), 1);
         assertReadable(scenario.leader(), take(9), 3);
@@ -159,7 +152,7 @@ class PutBackScenariosTest {
                 putBack(take(1), 1);
             }
             if (other % 4 == 0) {
-                restartAll();
+                scenario.restartAllAfterPowerCut();
             }
         }
         SimulatedMember now = scenario.leader();
@@ -241,7 +234,7 @@ class PutBackScenariosTest {
      */
     private void injectFault(Random random) {
         if (random.nextInt(4) == 0) {
-            restartAll();
+            scenario.restartAllAfterPowerCut();
             return;
         }
         SimulatedMember victim = scenario.nodes.members.get(random.nextInt(3));

@@ -53,8 +53,7 @@ class ReadinessTest {
     @Test
     void notReadyIfLeaderOnlySendsHeartbeats() {
         ReplicaCore core = voter();
-        PublishedStatus published = new PublishedStatus(new CoreStatusSource(core));
-        published.publish(node.now, true);
+        PublishedStatus published = node.publish(core);
         for (int beat = 1; beat < 30; beat++) {
             node.advance(core, 200);
             node.receiveFromLeader(core, new Heartbeat(1, beat, 2, 0));
@@ -86,8 +85,7 @@ class ReadinessTest {
     @Test
     void notReadyUntilCaughtUp() {
         ReplicaCore core = voter();
-        PublishedStatus published = new PublishedStatus(new CoreStatusSource(core));
-        published.publish(node.now, true);
+        PublishedStatus published = node.publish(core);
         node.receiveFromLeader(core, new ReadResponse(1, lastReadId(core), 5));
         node.receiveFromLeader(core, new Heartbeat(1, 1, 5, 0));
         published.publish(node.now, true);
@@ -108,8 +106,7 @@ class ReadinessTest {
     void stalledLeaderReportsStallAndNoLeadership() {
         ReplicaCore core = node.start(new Begin.Bootstrap());
         node.advance(core, 2_000);
-        PublishedStatus published = new PublishedStatus(new CoreStatusSource(core));
-        published.publish(node.now, true);
+        PublishedStatus published = node.publish(core);
         assertThat(published.status().ready()).isTrue();
         node.now += 4_000 * IsolatedCore.MILLI;
         NodeStatus status = published.status();
@@ -147,8 +144,7 @@ class ReadinessTest {
         term = core.consensus.term();
         node.receiveFromLeader(core, new VoteResponse(term, true));
         node.receiveFromLeader(core, new AppendResponse(term, 3, 3));
-        PublishedStatus published = new PublishedStatus(new CoreStatusSource(core));
-        published.publish(node.now, true);
+        PublishedStatus published = node.publish(core);
         assertThat(published.status().ready()).isTrue();
 
         core.consensus.propose(new byte[10], node.now);
@@ -224,8 +220,7 @@ class ReadinessTest {
         SimulatedMember leader = scenario.leader();
         SimulatedMember lost = scenario.followers().get(0);
         scenario.advance(1);
-        scenario.nodes.crash(lost, false);
-        leader.task(() -> leader.core.peerLost(lost.incarnation()));
+        scenario.nodes.kill(lost);
         scenario.sendInTurn(leader, 2, 10, 10);
 
         assertThat(status(leader).members())

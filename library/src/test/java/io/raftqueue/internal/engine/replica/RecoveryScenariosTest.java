@@ -59,6 +59,12 @@ class RecoveryScenariosTest {
         scenario.within(30, () -> scenario.leaderOrNull() == survivor);
     }
 
+    private void loseMajorityAndContinue() {
+        lastIdBeforeTheLoss();
+        recoverSurvivor();
+        startSurvivor();
+    }
+
     private long depth(SimulatedMember at) {
         return at.core.state().stats(NodeScenario.QUEUE).depth();
     }
@@ -79,9 +85,7 @@ class RecoveryScenariosTest {
 
     @Test
     void messageIdsJumpOnlyOnce() {
-        lastIdBeforeTheLoss();
-        recoverSurvivor();
-        startSurvivor();
+        loseMajorityAndContinue();
         long first = send(survivor);
         scenario.within(10, () -> !survivor.disk.list().contains("restored"));
         scenario.nodes.crash(survivor, true);
@@ -93,9 +97,7 @@ class RecoveryScenariosTest {
     /** The joining node replays the log from the start, including the old membership. */
     @Test
     void wipedMemberRejoinsWithUsualCommandLine() {
-        lastIdBeforeTheLoss();
-        recoverSurvivor();
-        startSurvivor();
+        loseMajorityAndContinue();
         for (SimulatedMember member : others) {
             member.wipe();
             scenario.nodes.start(member);
@@ -122,9 +124,7 @@ class RecoveryScenariosTest {
         scenario.apply(new Command.Take(NodeScenario.QUEUE, 20));
         survivor.core.snapshots.take();
         scenario.within(60, () -> survivor.core.log.firstIndex() > 5);
-        lastIdBeforeTheLoss();
-        recoverSurvivor();
-        startSurvivor();
+        loseMajorityAndContinue();
         SimulatedMember next = others.get(0);
         next.wipe();
         scenario.nodes.start(next);
@@ -136,9 +136,7 @@ class RecoveryScenariosTest {
     /** The two of them would form a majority of the old cluster. */
     @Test
     void othersWithTheirOldDirectoriesStop() {
-        lastIdBeforeTheLoss();
-        recoverSurvivor();
-        startSurvivor();
+        loseMajorityAndContinue();
         others.forEach(scenario.nodes::start);
         scenario.advance(20);
 

@@ -1,12 +1,13 @@
 package io.raftqueue.internal.engine.replica;
 
+import static io.raftqueue.internal.engine.replica.Bodies.numbered;
+
 import io.raftqueue.internal.base.text.ErrorPattern;
 import io.raftqueue.internal.base.text.ReservedHeaders;
 import io.raftqueue.internal.engine.queue.QueueState;
 import io.raftqueue.internal.engine.queue.StateInvariants;
 import io.raftqueue.internal.model.command.CancelRedrive;
 import io.raftqueue.internal.model.command.Command;
-import io.raftqueue.internal.model.command.CommandBatch;
 import io.raftqueue.internal.model.command.ConfigureOptions;
 import io.raftqueue.internal.model.command.DeliveryCommand;
 import io.raftqueue.internal.model.command.DeliveryCommand.Delivery;
@@ -22,7 +23,6 @@ import io.raftqueue.internal.model.command.Setting;
 import io.raftqueue.internal.model.command.StartRedrive;
 import io.raftqueue.internal.model.command.StoredMessage;
 import io.raftqueue.internal.model.command.StoredState;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -43,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  * the cleaner busy. {@link StateInvariants} checks each entry. This class checks that each message is acknowledged exactly
  * once in the end, that every member has its body, and that the cleaner frees the garbage and then stops.
  */
-final class RedriveWorkers extends CommandWorkers implements CommittedHistory.ApplyListener {
+final class RedriveWorkers extends CommandWorkers implements CommittedHistory.CommandListener {
     private static final String QUEUE = "orders";
     private static final String DEAD_LETTERS = "orders-dead";
     private static final long HOUR_MILLIS = 3_600_000;
@@ -197,8 +197,7 @@ final class RedriveWorkers extends CommandWorkers implements CommittedHistory.Ap
             int size = shape == Shape.LARGE && i % 3 == 1
                     ? LARGE_BYTES + nodes.random.nextInt(LARGE_BYTES / 2)
                     : nodes.random.nextInt(1 << nodes.random.nextInt(shape == Shape.MANY ? 8 : 13));
-            byte[] payload = ByteBuffer.allocate(8 + size).putLong(nextValue++).array();
-            var body = new MessageBody(payload, "application/octet-stream", headers, 0, null);
+            MessageBody body = numbered(8 + size, nextValue++).withHeaders(headers);
             messages.add(new SendingCommand.OutgoingMessage(body, delayed ? HOUR_MILLIS : -1, -1));
         }
         submit(at, new SendingCommand.SendEach(QUEUE, messages));
@@ -284,16 +283,10 @@ final class RedriveWorkers extends CommandWorkers implements CommittedHistory.Ap
     }
 
     @Override
-    public void applied(long index, long time, CommandBatch batch, List<Result> results) {
-        for (int i = 0; i < results.size(); i++) {
-            Command command = batch.commands().get(i);
-            if (command.queue().equals(QUEUE) && !(results.get(i) instanceof Result.Refused)) {
-                applied(command, results.get(i));
-            }
+    public void applied(long time, Command command, Result result) {
+        if (!command.queue().equals(QUEUE) || result instanceof Result.Refused) {
+            return;
         }
-    }
-
-    private void applied(Command command, Result result) {
         if (command instanceof SendingCommand.SendEach send) {
             send.sendings().forEach(each -> sent.add(NodeWorkers.value(each.message())));
         } else if (command instanceof DeliveryCommand.Lease) {

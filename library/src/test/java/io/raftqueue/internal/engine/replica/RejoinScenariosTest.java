@@ -129,8 +129,7 @@ class RejoinScenariosTest {
         startCluster(3);
         victim.begin = new Begin.AwaitJoin();
         damage(victim, StartupDamage.MISSING_VOTE);
-        var removal = scenario.requestChange(scenario.leader(), Admin.Kind.REMOVE, victim, 10);
-        scenario.within(10, removal::isDone);
+        var unused = scenario.awaitChange(scenario.leader(), Admin.Kind.REMOVE, victim, 10);
         scenario.nodes.start(victim);
         scenario.advance(10);
         assertThat(victim.disk.list()).doesNotContain("rejoin");

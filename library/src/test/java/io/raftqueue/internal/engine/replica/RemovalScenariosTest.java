@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.replica;
 
+import static io.raftqueue.internal.engine.replica.Failures.failureOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.ErrorCode;
@@ -10,6 +11,7 @@ import io.raftqueue.MembershipException.Reason;
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.NodeFigure;
 import io.raftqueue.NodeOptions.Begin;
+import io.raftqueue.NodeStatus;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.internal.engine.consensus.RaftMessage.AppendRequest;
 import io.raftqueue.internal.engine.net.PeerMessage;
@@ -30,29 +32,24 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("deterministic")
 class RemovalScenariosTest {
     private final NodeScenario scenario = new NodeScenario(3);
+    private final SimulatedMember leader = scenario.leader();
 
     @Test
     void timedOutRemovalHasUnknownOutcome() {
-        SimulatedMember leader = scenario.leader();
         SimulatedMember removed = scenario.followers().get(0);
         scenario.network = (to, message) -> false;
-        CompletableFuture<JoinOutcome> removal = new CompletableFuture<>();
-        leader.core
-                .membership
-                .requests()
-                .add(Admin.Kind.REMOVE, removed.name, "", false, removal, leader.now() + 100_000_000L, leader.now());
+        var removal = leader.requestChange(Admin.Kind.REMOVE, removed.name, "", 100_000_000L);
         scenario.within(2, removal::isDone);
         scenario.network = (to, message) -> true;
         scenario.within(
                 30,
                 () -> leader.core.consensus.configuration().members().size() == 2
                         && leader.core.consensus.configurationCommitted());
-        assertThat(removal.handle((done, failure) -> failure).join()).isInstanceOf(OutcomeUnknownException.class);
+        assertThat(failureOf(removal)).isInstanceOf(OutcomeUnknownException.class);
     }
 
     @Test
     void leaderRemovalWaitsForSuccessorToContactPeers() {
-        SimulatedMember leader = scenario.leader();
         SimulatedMember next = scenario.followers().get(0);
         SimulatedMember slow = scenario.followers().get(1);
         scenario.network = (to, message) -> to != slow;
@@ -74,11 +71,11 @@ class RemovalScenariosTest {
     @ValueSource(ints = {0, 1, 2})
     void leaderIsRemovedDespiteUnreachableMember(int which) {
         NodeScenario four = new NodeScenario(4);
-        SimulatedMember leader = four.leader();
+        SimulatedMember first = four.leader();
         SimulatedMember unreachable = four.followers().get(which);
         four.network = (to, message) -> to != unreachable;
 
-        var removal = four.awaitChange(leader, Admin.Kind.REMOVE, leader, 10);
+        var removal = four.awaitChange(first, Admin.Kind.REMOVE, first, 10);
 
         assertThat(removal).isCompleted();
         assertThat(members(four.leader())).isEqualTo(3);
@@ -89,13 +86,13 @@ class RemovalScenariosTest {
     @ValueSource(ints = {0, 1, 2})
     void leaderIsRemovedDespitePartiallyConnectedMember(int which) {
         NodeScenario four = new NodeScenario(4);
-        SimulatedMember leader = four.leader();
+        SimulatedMember first = four.leader();
         SimulatedMember unreachable = four.followers().get(which);
         four.nodes.members.stream()
-                .filter(m -> m != leader && m != unreachable)
+                .filter(m -> m != first && m != unreachable)
                 .forEach(m -> four.nodes.network.cut(m.slot, unreachable.slot));
 
-        var removal = four.awaitChange(leader, Admin.Kind.REMOVE, leader, 20);
+        var removal = four.awaitChange(first, Admin.Kind.REMOVE, first, 20);
 
         assertThat(removal).isCompleted();
     }
@@ -103,23 +100,20 @@ class RemovalScenariosTest {
     /** The reachable count tells operators how many more members may fail. */
     @Test
     void unresponsiveMemberIsReportedUnreachable() {
-        SimulatedMember leader = scenario.leader();
         SimulatedMember unreachable = scenario.followers().get(0);
-        var published = new PublishedStatus(new CoreStatusSource(leader.core));
         scenario.network = (to, message) -> to != unreachable;
         scenario.advance(5);
-        published.publish(leader.now(), true);
+        NodeStatus status = leader.status();
 
-        assertThat(published.status().members())
+        assertThat(status.members())
                 .filteredOn(m -> !m.reachable())
                 .extracting(MemberStatus::id)
                 .containsExactly(unreachable.name);
-        assertThat(published.status().figures()).containsEntry(NodeFigure.VOTERS_REACHABLE.key(), 2.0);
+        assertThat(status.figures()).containsEntry(NodeFigure.VOTERS_REACHABLE.key(), 2.0);
     }
 
     @Test
     void removalThatWouldLoseQuorumIsRejectedBeforeTimeout() {
-        SimulatedMember leader = scenario.leader();
         SimulatedMember dead = scenario.followers().get(0);
         SimulatedMember alive = scenario.followers().get(1);
         scenario.nodes.crash(dead, false);
@@ -134,7 +128,6 @@ class RemovalScenariosTest {
 
     @Test
     void forceOverridesTheCheckForALiveMajority() {
-        SimulatedMember leader = scenario.leader();
         SimulatedMember alive = scenario.followers().get(1);
         scenario.nodes.crash(scenario.followers().get(0), false);
         scenario.advance(5);
@@ -166,7 +159,6 @@ class RemovalScenariosTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void removalCancelsPendingJoin(boolean dropFirstResponse) {
-        SimulatedMember leader = scenario.leader();
         SimulatedMember via = scenario.followers().get(0);
         SimulatedMember newcomer = scenario.nodes.join(new Begin.AwaitJoin());
         AtomicBoolean dropsResponse = new AtomicBoolean(dropFirstResponse);
@@ -183,7 +175,7 @@ class RemovalScenariosTest {
         assertThat(removal).isCompleted();
         assertThat(dropsResponse).isFalse();
         assertThat(members(leader)).isEqualTo(3);
-        assertThat(join.handle((done, failure) -> failure).join())
+        assertThat(failureOf(join))
                 .isInstanceOfSatisfying(
                         MembershipException.class, e -> assertThat(e.reason()).isEqualTo(Reason.CONFLICT))
                 .isInstanceOfSatisfying(
@@ -197,7 +189,6 @@ class RemovalScenariosTest {
      */
     @Test
     void nodeRemovedWhileJoiningStaysOutUntilReadded() {
-        SimulatedMember leader = scenario.leader();
         SimulatedMember newcomer = scenario.nodes.join(new Begin.Join(leader.address));
         scenario.network = (to, message) ->
                 to != newcomer || message instanceof PeerMessage.Hello || message instanceof PeerMessage.AdminResponse;
@@ -215,7 +206,6 @@ class RemovalScenariosTest {
     /** Like the server launcher, the caller joins through a member and has just received CATCHING_UP. */
     @Test
     void removalBetweenJoinRequestsTakesEffect() {
-        SimulatedMember leader = scenario.leader();
         SimulatedMember newcomer = scenario.nodes.join(new Begin.AwaitJoin());
         scenario.network = (to, message) -> to != newcomer || message instanceof PeerMessage.Hello;
         CompletableFuture<JoinOutcome> join = scenario.requestChange(leader, Admin.Kind.JOIN, newcomer, 2);
@@ -225,15 +215,13 @@ class RemovalScenariosTest {
         var unused = scenario.awaitChange(leader, Admin.Kind.REMOVE, newcomer, 10);
         var next = scenario.awaitChange(scenario.followers().get(0), Admin.Kind.JOIN, newcomer, 10);
 
-        assertThat(next.handle((done, failure) -> failure).join())
-                .hasMessageContaining("its removal was asked for after");
+        assertThat(failureOf(next)).hasMessageContaining("its removal was asked for after");
         assertThat(members(leader)).isEqualTo(3);
     }
 
     /** Reporting "unknown member, not applied" would be wrong, because the removal cancelled the join. */
     @Test
     void removalThatOnlyCancelsJoinSucceeds() {
-        SimulatedMember leader = scenario.leader();
         SimulatedMember newcomer = scenario.nodes.join(new Begin.AwaitJoin());
         scenario.network = (to, message) -> to != newcomer;
         CompletableFuture<JoinOutcome> join = scenario.requestChange(leader, Admin.Kind.JOIN, newcomer, 10);
@@ -249,7 +237,6 @@ class RemovalScenariosTest {
     /** Its session ended with its membership, so its commands will never be applied and callers may retry elsewhere. */
     @Test
     void inFlightCallsOfRemovedMemberFailFast() {
-        SimulatedMember leader = scenario.leader();
         SimulatedMember removed = scenario.followers().get(0);
         scenario.awaitResult(scenario.send(removed, 10, 5));
         scenario.network = (to, message) -> !(message instanceof PeerMessage.Forward);
@@ -258,7 +245,7 @@ class RemovalScenariosTest {
         var unused = scenario.awaitChange(leader, Admin.Kind.REMOVE, removed, 10);
         scenario.within(3, send::isDone);
 
-        assertThat(send.handle((done, failure) -> failure).join())
+        assertThat(failureOf(send))
                 .isInstanceOf(NoLeaderException.class)
                 .hasMessageContaining("was removed from its cluster");
     }
@@ -266,7 +253,6 @@ class RemovalScenariosTest {
     /** If every retry were forwarded, two removed members would send each other hundreds of requests per second. */
     @Test
     void retriedRequestIsForwardedOnce() {
-        SimulatedMember leader = scenario.leader();
         AtomicInteger forwarded = new AtomicInteger();
         scenario.network = (to, message) -> {
             boolean lost = to == leader && message instanceof Admin;
@@ -295,7 +281,7 @@ class RemovalScenariosTest {
         five.advance(1);
         switch (afterRemoval) {
             case THE_LEADER_DIED -> five.nodes.crash(five.leader(), false);
-            case IT_WAS_STARTED_AGAIN -> restart(five, removed);
+            case IT_WAS_STARTED_AGAIN -> five.nodes.restart(removed);
             case A_NODE_LEADS_THAT_IT_DOES_NOT_KNOW -> {
                 SimulatedMember known = five.leader();
                 SimulatedMember unknown = five.nodes.join(new Begin.Join(known.address));
@@ -324,9 +310,7 @@ class RemovalScenariosTest {
     @Test
     void removedMemberStaysOutAfterRestartFromSnapshot() {
         SimulatedMember removed = scenario.followers().get(0);
-        for (int i = 0; i < 60; i++) {
-            scenario.awaitResult(scenario.send(scenario.leader(), 2_000, 10));
-        }
+        scenario.sendInTurn(scenario.leader(), 60, 2_000, 10);
         scenario.apply(scenario.leader(), new Command.Purge(NodeScenario.QUEUE), 10);
         removed.core.snapshots.take();
         scenario.within(30, () -> removed.core.log.firstIndex() > 1);
@@ -334,15 +318,10 @@ class RemovalScenariosTest {
         var unused = scenario.awaitChange(scenario.leader(), Admin.Kind.REMOVE, removed, 10);
         scenario.advance(1);
         removed.begin = new Begin.Join(scenario.leader().address);
-        restart(scenario, removed);
+        scenario.nodes.restart(removed);
         scenario.advance(10);
 
         assertThat(members(scenario.leader())).isEqualTo(2);
-    }
-
-    private static void restart(NodeScenario scenario, SimulatedMember m) {
-        scenario.nodes.crash(m, false);
-        scenario.nodes.start(m);
     }
 
     private static void assertJoinsThrough(NodeScenario scenario, SimulatedMember via) {
@@ -361,7 +340,6 @@ class RemovalScenariosTest {
 
     @Test
     void deadLearnerDoesNotBlockNextPromotion() {
-        SimulatedMember leader = scenario.leader();
         SimulatedMember doomed = scenario.nodes.join(new Begin.AwaitJoin());
         // The learner catches up before its addition commits, and dies before it can be promoted.
         scenario.network = (to, message) -> to == leader || to == doomed || !isAppend(message);
@@ -376,8 +354,7 @@ class RemovalScenariosTest {
         scenario.within(1, () -> leader.core.consensus.configurationCommitted());
         assertThat(leader.leads()).isTrue();
 
-        CompletableFuture<JoinOutcome> next =
-                scenario.requestChange(leader, Admin.Kind.JOIN, scenario.nodes.join(new Begin.AwaitJoin()), 30);
+        var next = scenario.requestChange(leader, Admin.Kind.JOIN, scenario.nodes.join(new Begin.AwaitJoin()), 30);
         scenario.within(10, next::isDone);
 
         assertThat(next).isCompletedWithValue(JoinOutcome.VOTER);

@@ -64,14 +64,7 @@ class RepairScenariosTest {
     }
 
     private static void flip(SimulatedMember member, int id) {
-        for (String name : member.disk.list()) {
-            int at = new String(member.disk.bytes(name), StandardCharsets.ISO_8859_1).indexOf(payload(id));
-            if (at >= 0) {
-                member.disk.flip(name, at, 1);
-                return;
-            }
-        }
-        throw new AssertionError(member.name + " lacks message " + id);
+        BacklogCluster.flip(member, payload(id), 1);
     }
 
     private static boolean isDamaged(SimulatedMember member) {
@@ -134,8 +127,7 @@ class RepairScenariosTest {
         flip(follower, 1);
         awaitDamage(follower);
         CompletableFuture<Result> take = scenario.submit(follower, new Command.Take(QUEUE, 1), 600);
-        var read = new CompletableFuture<Void>();
-        follower.read(read, Duration.ofMinutes(10).toNanos());
+        CompletableFuture<Void> read = follower.read(Duration.ofMinutes(10).toNanos());
 
         var unused = scenario.awaitChange(leader, Admin.Kind.REMOVE, follower, 10);
         scenario.advance(3);

@@ -3,13 +3,14 @@ package io.raftqueue.internal.engine.replica;
 import io.raftqueue.internal.engine.net.PeerCodecTest;
 import io.raftqueue.stock.Proof;
 import java.util.List;
+import java.util.function.Consumer;
 
 /** Maps rows of the jgroups-raft defect table to the tests of sessions and of the peer protocol. */
 public final class ReplicaProofs {
     private ReplicaProofs() {}
 
-    private static Proof session(String method, Proof.Check check) {
-        return Proof.of("ClientSessionTest." + method, check);
+    private static Proof session(String method, Consumer<ClientSessionTest> test) {
+        return Proof.of("ClientSessionTest." + method, () -> test.accept(new ClientSessionTest()));
     }
 
     /** Pins the wire format. ArchitectureTest keeps Java serialization out of all packages. */
@@ -23,9 +24,7 @@ public final class ReplicaProofs {
         return switch (row) {
             case "S1" ->
                 List.of(
-                        session(
-                                "inFlightBatchesAreResentInOrder",
-                                () -> new ClientSessionTest().inFlightBatchesAreResentInOrder()),
+                        session("inFlightBatchesAreResentInOrder", ClientSessionTest::inFlightBatchesAreResentInOrder),
                         Proof.of(
                                 "ForwardedBatchesTest.batchesAreAppendedOnceInOrder",
                                 () -> new ForwardedBatchesTest().batchesAreAppendedOnceInOrder()),
@@ -36,18 +35,16 @@ public final class ReplicaProofs {
                 List.of(
                         session(
                                 "sentCommandHasUnknownOutcomeAndReportsLateResult",
-                                () -> new ClientSessionTest().sentCommandHasUnknownOutcomeAndReportsLateResult()),
+                                ClientSessionTest::sentCommandHasUnknownOutcomeAndReportsLateResult),
                         session(
                                 "closeReportsKnownOutcomeToEachCaller",
-                                () -> new ClientSessionTest().closeReportsKnownOutcomeToEachCaller()));
+                                ClientSessionTest::closeReportsKnownOutcomeToEachCaller));
             case "S3" ->
                 List.of(
                         session(
                                 "excessCallsAreRejectedBeforeQueuing",
-                                () -> new ClientSessionTest().excessCallsAreRejectedBeforeQueuing()),
-                        session(
-                                "unsentCommandFailsAsNotApplied",
-                                () -> new ClientSessionTest().unsentCommandFailsAsNotApplied()));
+                                ClientSessionTest::excessCallsAreRejectedBeforeQueuing),
+                        session("unsentCommandFailsAsNotApplied", ClientSessionTest::unsentCommandFailsAsNotApplied));
             case "S4" -> List.of(pinned());
             case "S9" ->
                 List.of(

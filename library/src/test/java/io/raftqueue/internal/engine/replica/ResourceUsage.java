@@ -1,9 +1,10 @@
 package io.raftqueue.internal.engine.replica;
 
 import io.raftqueue.internal.model.command.ReplicatedQueueStats;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
+import java.util.stream.Stream;
 
 /**
  * The resources that an idle member holds, compared with the backlog in its queues. The bounds are in segments, the
@@ -54,39 +55,24 @@ record ResourceUsage(
      * @param last the size of the last log entry, which is always retained, if it is larger than a segment
      */
     List<String> excesses(long last) {
-        List<String> found = new ArrayList<>();
         long maxDiskBytes = last + SEGMENTS * segment + DISK_PER_WAITING_BYTE * (waitingBytes + 64 * waiting);
         long maxFiles = FILES + 4 * maxDiskBytes / segment;
-        if (disk > maxDiskBytes) {
-            found.add(excess("bytes on disk", disk, maxDiskBytes));
-        }
-        if (files > maxFiles) {
-            found.add(excess("files", files, maxFiles));
-        }
-        if (open > maxFiles) {
-            found.add(excess("open files", open, maxFiles));
-        }
-        if (state > STATE) {
-            found.add(excess("bytes of state", state, STATE));
-        }
-        if (index > INDEX + 64 * waiting) {
-            found.add(excess("bytes of memory for its log's index", index, INDEX + 64 * waiting));
-        }
-        if (calls > 0) {
-            found.add(excess("open calls and unread takes", calls, 0));
-        }
-        return found;
+        return Stream.of(
+                        excess("bytes on disk", disk, maxDiskBytes),
+                        excess("files", files, maxFiles),
+                        excess("open files", open, maxFiles),
+                        excess("bytes of state", state, STATE),
+                        excess("bytes of memory for its log's index", index, INDEX + 64 * waiting),
+                        excess("open calls and unread takes", calls, 0))
+                .filter(Objects::nonNull)
+                .toList();
     }
 
+    /** Returns null within the bound. */
     private String excess(String resource, long actual, long bound) {
-        return String.format(
-                Locale.ROOT,
-                "resources: %s is idle and has %d %s, the limit is %d for %d waiting messages of %d bytes",
-                member,
-                actual,
-                resource,
-                bound,
-                waiting,
-                waitingBytes);
+        String text = "resources: %s is idle and has %d %s, the limit is %d for %d waiting messages of %d bytes";
+        return actual <= bound
+                ? null
+                : String.format(Locale.ROOT, text, member, actual, resource, bound, waiting, waitingBytes);
     }
 }

@@ -3,7 +3,6 @@ package io.raftqueue.internal.engine.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.engine.consensus.RaftMessage;
-import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
 import io.raftqueue.internal.engine.net.PeerMessage;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.Result;
@@ -19,15 +18,6 @@ class RestoreMarkerScenariosTest {
         return ((Result.Sent) scenario.awaitResult(scenario.send(scenario.leader(), 1_000, 30))).firstId();
     }
 
-    /** Transfers leadership to the member. */
-    private void elect(SimulatedMember next) {
-        scenario.leader()
-                .core
-                .consensus
-                .transferLeadership(next.incarnation(), scenario.leader().now());
-        scenario.within(30, () -> scenario.leaderOrNull() == next);
-    }
-
     /** One restored member starts after the others have moved on and written a snapshot. */
     @Test
     void snapshotClearsRestoreMarker() {
@@ -35,7 +25,7 @@ class RestoreMarkerScenariosTest {
         long held = late.core.log.lastIndex();
         scenario.nodes.crash(late, false);
         late.disk.put("restored", new byte[0]);
-        elect(scenario.followers().get(0));
+        scenario.elect(scenario.followers().get(0));
         for (int i = 0; i < 20; i++) {
             send();
         }
@@ -48,25 +38,10 @@ class RestoreMarkerScenariosTest {
                 60,
                 () -> late.core.state().appliedIndex()
                         == scenario.leader().core.state().appliedIndex());
-        elect(late);
+        scenario.elect(late);
 
         assertThat(send()).isEqualTo(before + 1);
         scenario.within(10, () -> !late.disk.list().contains("restored"));
-    }
-
-    @Test
-    void followerThatWasRestoredWithoutTheMarkerIsToldWhatItLacks() {
-        SimulatedMember follower = scenario.followers().get(0);
-        SimulatedDisk copy = follower.disk.killed();
-        send();
-        scenario.nodes.crash(follower, false);
-        follower.disk = copy;
-        scenario.nodes.start(follower);
-
-        send();
-        scenario.advance(5);
-
-        assertThat(follower.core.membership.joinProblem()).asString().contains("was restored from an older copy");
     }
 
     /** A former candidate may receive the notice after another member has become leader and recorded the restore. */
@@ -75,7 +50,7 @@ class RestoreMarkerScenariosTest {
         long before = send();
         SimulatedMember follower = scenario.followers().get(0);
         follower.core.received(scenario.leader().incarnation(), new PeerMessage.Restored());
-        elect(follower);
+        scenario.elect(follower);
         assertThat(send()).isEqualTo(before + 1);
     }
 
@@ -105,7 +80,7 @@ class RestoreMarkerScenariosTest {
         scenario.awaitLeader();
         long before = send();
 
-        elect(restarted);
+        scenario.elect(restarted);
 
         assertThat(send()).isEqualTo(before + 1);
     }

@@ -19,7 +19,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A platform acts on two signals of an instance with the {@code voters} option: that it is ready, and that it has exited. */
 @Tag("deterministic")
 class RolloutScenariosTest {
-
     private static void pause(Fleet fleet, SimulatedMember member, int seconds) {
         member.paused = true;
         fleet.advance(seconds);
@@ -33,7 +32,7 @@ class RolloutScenariosTest {
         Fleet fleet = withStandbys(false, 1);
         SimulatedMember dead = fleet.node(slot);
         if (connectionsBreak) {
-            fleet.kill(dead);
+            fleet.nodes.kill(dead);
         } else {
             fleet.nodes.crash(dead, true);
         }
@@ -68,7 +67,7 @@ class RolloutScenariosTest {
         fleet.nodes.rewriteMessages(envelope -> envelope.message() instanceof LeaderReport r
                 ? new LeaderReport(r.term(), r.index(), r.standbys(), true, r.released(), r.changeMillis(), r.change())
                 : envelope.message());
-        fleet.kill(fleet.node(1));
+        fleet.nodes.kill(fleet.node(1));
 
         fleet.awaitReady(fleet.add(1));
 
@@ -90,7 +89,7 @@ class RolloutScenariosTest {
     @Test
     void aReadyStandbyStaysReadyDuringASwap() {
         Fleet fleet = withStandbys(false, 2);
-        fleet.kill(fleet.node(1));
+        fleet.nodes.kill(fleet.node(1));
 
         fleet.within(4, () -> {
             assertThat(fleet.running()).allMatch(member -> fleet.status(member).ready());
@@ -103,12 +102,12 @@ class RolloutScenariosTest {
     void aNewStandbyWaitsForTheFirstLostListedVoterButNotForTheSecondWhichKeepsItsVote() {
         var fleet = new Fleet(1, 3, true);
         List<SimulatedMember> lost = fleet.scenario.followers();
-        fleet.kill(lost.get(0));
+        fleet.nodes.kill(lost.get(0));
         SimulatedMember first = fleet.add(1).get(0);
         fleet.within(65, () -> fleet.status(first).ready());
         assertThat(fleet.voters()).contains(first.name);
 
-        fleet.kill(lost.get(1));
+        fleet.nodes.kill(lost.get(1));
         fleet.awaitReady(fleet.add(1));
 
         assertThat(fleet.voters()).contains(lost.get(1).name);
@@ -137,11 +136,11 @@ class RolloutScenariosTest {
         SimulatedMember added = fleet.add(1).get(0);
         assertThat(rejectionOfJoin(fleet, added)).isEqualTo(ErrorCode.CONFLICT);
 
-        fleet.kill(fleet.node(2));
+        fleet.nodes.kill(fleet.node(2));
         assertThat(rejectionOfJoin(fleet, added)).isEqualTo(ErrorCode.CHANGE_IN_PROGRESS);
         fleet.within(10, () -> fleet.voters().size() == 3 && !fleet.voters().contains("node2"));
 
-        fleet.running().stream().filter(m -> m.slot >= 3 && m != added).forEach(fleet::kill);
+        fleet.running().stream().filter(m -> m.slot >= 3 && m != added).forEach(fleet.nodes::kill);
         fleet.advance(4);
 
         assertThat(rejectionOfJoin(fleet, added)).isEqualTo(ErrorCode.CHANGE_IN_PROGRESS);
@@ -160,7 +159,7 @@ class RolloutScenariosTest {
     void aShortPauseOrAQuickRestartMovesNoVote() {
         Fleet fleet = withStandbys(false, 1);
         pause(fleet, fleet.node(1), 2);
-        fleet.kill(fleet.node(2));
+        fleet.nodes.kill(fleet.node(2));
         fleet.advance(1);
         fleet.start(fleet.node(2));
         fleet.advance(3);

@@ -1,6 +1,8 @@
 package io.raftqueue.internal.engine.replica;
 
+import io.raftqueue.JoinOutcome;
 import io.raftqueue.NodeOptions.Begin;
+import io.raftqueue.NodeStatus;
 import io.raftqueue.Role;
 import io.raftqueue.internal.base.heap.HeapBudget;
 import io.raftqueue.internal.base.wire.ByteSource;
@@ -17,8 +19,10 @@ import io.raftqueue.internal.engine.membership.LocalNode;
 import io.raftqueue.internal.engine.membership.MembersList;
 import io.raftqueue.internal.engine.membership.StoredConfiguration;
 import io.raftqueue.internal.engine.net.PeerMessage;
+import io.raftqueue.internal.engine.net.PeerMessage.Admin;
 import io.raftqueue.internal.engine.net.PeerNetwork;
 import io.raftqueue.internal.engine.replica.call.ClientSession.Submission;
+import io.raftqueue.internal.engine.replica.status.PublishedStatus;
 import io.raftqueue.internal.model.backend.OpenCall;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.CommandCodec;
@@ -414,6 +418,26 @@ final class SimulatedMember extends NoOpEvents {
             core.reads.add(call);
         }
         dirty = true;
+    }
+
+    CompletableFuture<Void> read(long timeoutNanos) {
+        var caller = new CompletableFuture<Void>();
+        read(caller, timeoutNanos);
+        return caller;
+    }
+
+    /** Asks for a join or a removal. */
+    CompletableFuture<JoinOutcome> requestChange(Admin.Kind kind, String id, String raftAddress, long timeoutNanos) {
+        var outcome = new CompletableFuture<JoinOutcome>();
+        core.membership.requests().add(kind, id, raftAddress, false, outcome, now() + timeoutNanos, now());
+        return outcome;
+    }
+
+    /** Publishes the status, and returns it. */
+    NodeStatus status() {
+        var published = new PublishedStatus(new CoreStatusSource(core));
+        published.publish(now(), true);
+        return published.status();
     }
 
     void tick() {

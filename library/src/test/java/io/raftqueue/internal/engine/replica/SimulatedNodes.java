@@ -27,6 +27,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** A single-threaded cluster of real cores, with its network and clients. It advances only through its methods. */
@@ -140,10 +141,9 @@ final class SimulatedNodes {
     }
 
     void bootstrap(int voters) {
-        List<String> fixed = new ArrayList<>();
-        for (int i = 0; i < voters; i++) {
-            fixed.add("node" + i + "=" + address(i));
-        }
+        List<String> fixed = IntStream.range(0, voters)
+                .mapToObj(i -> "node" + i + "=" + address(i))
+                .toList();
         for (int i = 0; i < voters; i++) {
             members.add(new SimulatedMember(this, i, "node" + i, new Begin.Members(fixed)));
         }
@@ -159,6 +159,11 @@ final class SimulatedNodes {
             }
         }
         return null;
+    }
+
+    /** Returns a random member, which may be down. */
+    SimulatedMember any() {
+        return members.get(random.nextInt(members.size()));
     }
 
     /** Starts the member. On a full disk it stays down until it is started again with free space. */
@@ -357,8 +362,7 @@ final class SimulatedNodes {
                 || cause.getCause() instanceof CorruptLogException;
         if (unreadable && damage != null && damage.restore(m)) {
             log(() -> m.name + " cannot do without damaged bytes: " + cause);
-            crash(m, false);
-            start(m);
+            restart(m);
             return;
         }
         stops.add(m.name + ": " + cause);
@@ -408,6 +412,26 @@ final class SimulatedNodes {
         abandonCalls(m);
         m.crash(powerCut);
         network.dropAllOf(m.slot);
+    }
+
+    /** Ends the process, which breaks its connections. */
+    void kill(SimulatedMember m) {
+        crash(m, false);
+        breakConnections(m);
+    }
+
+    /** Reports the loss of the member to all that are running. */
+    void breakConnections(SimulatedMember gone) {
+        for (SimulatedMember other : members) {
+            if (isRunning(other)) {
+                other.task(() -> other.core.peerLost(gone.incarnation()));
+            }
+        }
+    }
+
+    void restart(SimulatedMember m) {
+        crash(m, false);
+        start(m);
     }
 
     void wipe(SimulatedMember m) {

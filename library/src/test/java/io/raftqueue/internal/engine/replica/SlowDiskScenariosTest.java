@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.replica;
 
+import static io.raftqueue.internal.engine.replica.Failures.failureOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.OutcomeUnknownException;
@@ -15,6 +16,7 @@ class SlowDiskScenariosTest {
     private static final long STALL_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private final NodeScenario scenario = new NodeScenario(3);
+    private final SimulatedMember leader = scenario.leader();
 
     private void stallDisk(SimulatedMember member) {
         member.disk.fsyncLatency(() -> STALL_NANOS);
@@ -30,7 +32,6 @@ class SlowDiskScenariosTest {
 
     @Test
     void leaderWithStalledDiskCommitsThroughFollowers() {
-        SimulatedMember leader = scenario.leader();
         long term = leader.core.consensus.term();
         stallDisk(leader);
         for (int i = 0; i < 5; i++) {
@@ -44,7 +45,6 @@ class SlowDiskScenariosTest {
 
     @Test
     void segmentRolloverDuringStallDoesNotBlock() {
-        SimulatedMember leader = scenario.leader();
         long term = leader.core.consensus.term();
         stallDisk(leader);
         long before = leader.core.log.sizeInBytes();
@@ -60,12 +60,11 @@ class SlowDiskScenariosTest {
     /** An entry that a majority holds only in memory must not be acknowledged. */
     @Test
     void nothingIsAcknowledgedWhileMostDisksHang() {
-        SimulatedMember leader = scenario.leader();
         scenario.followers().forEach(follower -> follower.disk.fsyncLatency(() -> STALL_NANOS));
         assertSendsWithinOneSecond(leader); // its fsyncs are the last fast ones
         CompletableFuture<Result> call = scenario.send(leader, 8, 5);
         scenario.advance(6);
-        assertThat(call.handle((sent, failure) -> failure).join()).isInstanceOf(OutcomeUnknownException.class);
+        assertThat(failureOf(call)).isInstanceOf(OutcomeUnknownException.class);
     }
 
     @Test
@@ -82,7 +81,6 @@ class SlowDiskScenariosTest {
 
     @Test
     void leaderStepsDownIfTheBackgroundFsyncsOfItsFollowersHang() {
-        SimulatedMember leader = scenario.leader();
         var followers = scenario.followers();
         scenario.advance(1);
         followers.forEach(follower -> follower.disk.fsyncLatency(() -> STALL_NANOS));
@@ -98,7 +96,6 @@ class SlowDiskScenariosTest {
      */
     @Test
     void leaderRecoversFromPowerCutDuringStall() {
-        SimulatedMember leader = scenario.leader();
         stallDisk(leader);
         for (int i = 0; i < 5; i++) {
             assertSendsWithinOneSecond(leader);

@@ -2,6 +2,7 @@ package io.raftqueue.internal.engine.replica;
 
 import static io.raftqueue.internal.engine.queue.TestCommands.sendCopies;
 import static io.raftqueue.internal.engine.queue.TestCommands.timedSend;
+import static io.raftqueue.internal.engine.replica.Bodies.zeros;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.StorageFullException;
@@ -25,18 +26,17 @@ import org.junit.jupiter.api.Test;
 @Tag("deterministic")
 class SnapshotsOnBusyDiskTest {
     private final NodeScenario scenario = new NodeScenario(1);
+    private final SimulatedMember node = scenario.leader();
 
-    private void send(SimulatedMember at, String queue, int count) {
-        MessageBody body = new MessageBody(new byte[1_000], "application/octet-stream", Map.of(), 0, null);
+    private void send(String queue, int count) {
         for (int i = 0; i < count; i++) {
-            scenario.apply(at, new Command.Send(queue, body), 20);
+            scenario.apply(new Command.Send(queue, zeros(1_000)));
         }
     }
 
     @Test
     void memberAppliesWhileItsSnapshotIsWritten() {
-        SimulatedMember node = scenario.leader();
-        send(node, "default", 3);
+        send("default", 3);
         CompletableFuture<Void> written = node.core.snapshots.take();
         Runnable writing = node.diskTasks.removeLast();
         long applied = node.core.state().appliedIndex();
@@ -48,17 +48,15 @@ class SnapshotsOnBusyDiskTest {
         assertThat(written).isCompleted();
         assertThat(node.core.log.snapshotIndex()).isEqualTo(applied);
 
-        node.crash(false);
-        node.start();
-        scenario.awaitLeader();
+        restart();
         assertThat(node.core.stateWatcher.of("default").depth()).isEqualTo(4);
     }
 
     /** Only a snapshot moves the locations of new messages from the heap to the disk. */
     @Test
     void memberStopsApplyingOnlyWhileASlowSnapshotWouldExhaustItsHeap() {
-        SimulatedMember node = restartWithSmallHeap();
-        send(node, "default", 1);
+        restartWithSmallHeap();
+        send("default", 1);
         var unused = node.core.snapshots.take();
         Runnable writing = node.diskTasks.removeLast();
 
@@ -80,7 +78,7 @@ class SnapshotsOnBusyDiskTest {
     /** Each page of the state that changes after a snapshot has begun is copied, and counts until that snapshot ends. */
     @Test
     void copiesForEarlierSnapshotsDoNotExhaustTheHeap() {
-        SimulatedMember node = restartWithSmallHeap();
+        restartWithSmallHeap();
         scenario.apply(sendCopies(
                 "default", 300, new SendingCommand.OutgoingMessage(ReplicasFixture.body("a"), 1_000_000, -1)));
 
@@ -92,21 +90,21 @@ class SnapshotsOnBusyDiskTest {
         assertThat(node.core.stateWatcher.of("default").deliveries().delayed()).isEqualTo(400);
     }
 
-    private SimulatedMember restartWithSmallHeap() {
-        SimulatedMember node = scenario.leader();
-        node.crash(false);
+    private void restartWithSmallHeap() {
         node.heapBytes = 200_000;
+        restart();
+    }
+
+    private void restart() {
+        node.crash(false);
         node.start();
         scenario.awaitLeader();
-        return node;
     }
 
     /** Hashing a million delayed messages takes a third of a second. */
     @Test
     void largeStateIsHashedOnEncodingThread() {
-        SimulatedMember node = scenario.leader();
-        MessageBody body = new MessageBody(new byte[1], "application/octet-stream", Map.of(), 0, null);
-        var delayed = new SendingCommand.OutgoingMessage(body, 1_000_000, -1);
+        var delayed = new SendingCommand.OutgoingMessage(zeros(1), 1_000_000, -1);
         scenario.apply(node, sendCopies("default", 50_000, delayed), 20);
         PublishedStatus published = new PublishedStatus(new CoreStatusSource(node.core));
         long applied = node.core.state().appliedIndex();
@@ -122,11 +120,10 @@ class SnapshotsOnBusyDiskTest {
     /** The snapshot is retried twice per second while messages are taken. */
     @Test
     void fullDiskIsLoggedOnce() {
-        SimulatedMember node = scenario.leader();
         try (var lines = new LoggedLines(SnapshotSchedule.class)) {
             node.disk.rejectFilesWithPrefix("snapshot-");
             for (int i = 0; i < 5; i++) {
-                send(node, "default", 1);
+                send("default", 1);
                 var failed = new CompletableFuture<Void>();
                 new ReplicaFacade(node.core).snapshot(failed);
                 scenario.within(10, failed::isDone);
@@ -149,8 +146,7 @@ class SnapshotsOnBusyDiskTest {
 
     @Test
     void snapshotFailsOnOutOfMemory() {
-        SimulatedMember node = scenario.leader();
-        send(node, "default", 1);
+        send("default", 1);
         CompletableFuture<Void> snapshot = node.core.snapshots.take();
         node.disk.faultIn(1, SimulatedDisk.Fault.NO_MEMORY);
         scenario.within(10, snapshot::isDone);
@@ -160,13 +156,11 @@ class SnapshotsOnBusyDiskTest {
     /** The leader rewrites old messages so that the log can delete the settled ones after them. */
     @Test
     void rewriteResumesAfterOutOfMemory() {
-        SimulatedMember node = scenario.leader();
-        MessageBody old = new MessageBody(new byte[500], "application/octet-stream", Map.of(), 0, null);
-        var delayed = new SendingCommand.OutgoingMessage(old, 1_000_000, -1);
+        var delayed = new SendingCommand.OutgoingMessage(zeros(500), 1_000_000, -1);
         scenario.apply(node, new SendingCommand.SendEach("default", List.of(delayed)), 20);
         node.noMemoryForBodies = true;
         for (int i = 0; i < 10; i++) {
-            send(node, "default", 1);
+            send("default", 1);
             scenario.apply(node, new Command.Take("default", 1, 0), 20);
         }
         scenario.advance(10);
@@ -177,12 +171,11 @@ class SnapshotsOnBusyDiskTest {
 
     @Test
     void nodeRestartsAfterQueueWasDeletedBetweenSnapshots() {
-        SimulatedMember node = scenario.leader();
-        send(node, "default", 1);
+        send("default", 1);
         CompletableFuture<Void> first = node.core.snapshots.take();
         Runnable writeFirst = node.diskTasks.removeLast();
-        send(node, "temporary", 50);
-        send(node, "default", 20);
+        send("temporary", 50);
+        send("default", 20);
         CompletableFuture<Void> second = node.core.snapshots.take();
         Runnable writeSecond = node.diskTasks.removeLast();
         scenario.apply(node, new Command.DeleteQueue("temporary"), 20);
@@ -192,10 +185,8 @@ class SnapshotsOnBusyDiskTest {
         assertThat(first).isCompleted();
         assertThat(second).isCompleted();
 
-        node.crash(false);
-        node.start();
+        restart();
 
-        scenario.awaitLeader();
         assertThat(node.core.stateWatcher.of("default").depth()).isEqualTo(21);
     }
 }

@@ -1,6 +1,7 @@
 package io.raftqueue.internal.engine.replica;
 
 import static io.raftqueue.internal.engine.queue.TestCommands.rejectionOf;
+import static io.raftqueue.internal.engine.replica.Bodies.zeros;
 import static io.raftqueue.internal.model.command.Subscriptions.subscribe;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -65,8 +66,7 @@ class StateWatcherTest {
     void nonEmptyQueueNeverAppearsEmpty() {
         SimulatedMember leader = scenario.leader();
         for (String queue : QUEUES) {
-            MessageBody body = new MessageBody(new byte[8], "application/octet-stream", Map.of(), 0, null);
-            scenario.apply(leader, new Command.Send(queue, body), 60);
+            scenario.apply(new Command.Send(queue, zeros(8)));
         }
         Reader reader = new Reader();
         StateWatcher stored =

@@ -3,7 +3,6 @@ package io.raftqueue.internal.engine.replica;
 import static io.raftqueue.internal.model.command.Subscriptions.subscriber;
 
 import io.raftqueue.internal.model.command.Command;
-import io.raftqueue.internal.model.command.CommandBatch;
 import io.raftqueue.internal.model.command.MessageBody;
 import io.raftqueue.internal.model.command.ReplicatedQueueStats;
 import io.raftqueue.internal.model.command.Result;
@@ -28,7 +27,7 @@ import java.util.TreeMap;
  * Publishers that repeat their keyed batches on any member, subscribers that come and go, one that is often full, and one
  * that is stalled until the end. It derives from the committed log what each queue must deliver, and in which order.
  */
-final class TopicWorkers extends CommandWorkers implements CommittedHistory.ApplyListener {
+final class TopicWorkers extends CommandWorkers implements CommittedHistory.CommandListener {
     private static final String TOPIC = "events";
     private static final String SMALL = "events-small";
     private static final String STALLED = "events-stalled";
@@ -113,15 +112,10 @@ final class TopicWorkers extends CommandWorkers implements CommittedHistory.Appl
     }
 
     @Override
-    public void applied(long index, long time, CommandBatch batch, List<Result> results) {
-        for (int i = 0; i < results.size(); i++) {
-            if (owns(batch.commands().get(i).queue())) {
-                applied(time, batch.commands().get(i), results.get(i));
-            }
+    public void applied(long time, Command command, Result result) {
+        if (!owns(command.queue())) {
+            return;
         }
-    }
-
-    private void applied(long time, Command command, Result result) {
         if (command instanceof Subscribe subscribe) {
             subscribe.subscribers().forEach(each -> subscribers.put(each.queue(), each));
         } else if (command instanceof Unsubscribe unsubscribe) {

@@ -1,6 +1,8 @@
 package io.raftqueue.internal.engine.replica;
 
 import static io.raftqueue.internal.engine.queue.TestCommands.ackOf;
+import static io.raftqueue.internal.engine.replica.Bodies.zeros;
+import static io.raftqueue.internal.engine.replica.Failures.failureOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.OutcomeUnknownException;
@@ -9,12 +11,10 @@ import io.raftqueue.internal.engine.net.PeerMessage;
 import io.raftqueue.internal.engine.net.PeerMessage.SnapshotChunk;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.DeliveryCommand;
-import io.raftqueue.internal.model.command.MessageBody;
 import io.raftqueue.internal.model.command.MessageCodec;
 import io.raftqueue.internal.model.command.Result;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Test;
 @Tag("deterministic")
 class TransferScenariosTest {
     private static final int BIG = 400 << 10;
+    private static final Command TAKE_TWO = new Command.Take(NodeScenario.QUEUE, 2);
 
     private final NodeScenario scenario = new NodeScenario(3, 1 << 20);
     private final SimulatedMember leader = scenario.leader();
@@ -48,11 +49,7 @@ class TransferScenariosTest {
         };
     }
 
-    /** Takes two messages through the lagging member, which does not receive the result. */
-    private CompletableFuture<Result> takeWithLostResult() {
-        return submitWithLostResult(new Command.Take(NodeScenario.QUEUE, 2));
-    }
-
+    /** Submits the command through the lagging member, which does not receive the result. */
     private CompletableFuture<Result> submitWithLostResult(Command command) {
         scenario.network = (to, message) -> to != lagging;
         for (int i = 0; i < 4; i++) {
@@ -90,7 +87,7 @@ class TransferScenariosTest {
 
     @Test
     void takeAppliedInSnapshotReceivesItsMessages() {
-        CompletableFuture<Result> take = takeWithLostResult();
+        CompletableFuture<Result> take = submitWithLostResult(TAKE_TWO);
         compactLog();
         reconnect();
 
@@ -162,13 +159,13 @@ class TransferScenariosTest {
     /** The caller is told that the outcome is unknown, and unreadable messages are never delivered. */
     @Test
     void takeOfReclaimedMessagesHasUnknownOutcome() {
-        CompletableFuture<Result> take = takeWithLostResult();
+        CompletableFuture<Result> take = submitWithLostResult(TAKE_TWO);
         compactLog();
         scenario.advance(60);
         reconnect();
 
         scenario.within(60, take::isDone);
-        assertThat(take.handle((done, failure) -> failure).join())
+        assertThat(failureOf(take))
                 .isInstanceOf(OutcomeUnknownException.class)
                 .hasMessageContaining("the snapshot that this member was sent");
     }
@@ -256,9 +253,8 @@ class TransferScenariosTest {
     void memberFasterThanLoadNeedsOneSnapshot() {
         long held = lagging.core.log.lastIndex();
         scenario.nodes.crash(lagging, false);
-        MessageBody body = new MessageBody(new byte[BIG], "application/octet-stream", Map.of(), 0, null);
         for (int i = 0; i < 8; i++) {
-            scenario.apply(leader, new Command.Send("kept", body), 60);
+            scenario.apply(leader, new Command.Send("kept", zeros(BIG)), 60);
         }
         for (int i = 0; i < 20; i++) {
             serveThree();

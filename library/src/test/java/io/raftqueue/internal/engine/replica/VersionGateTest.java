@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.replica;
 
+import static io.raftqueue.internal.engine.replica.Failures.failureOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.ClosedException;
@@ -103,13 +104,19 @@ class VersionGateTest {
         node.reportLevel(core, level);
     }
 
+    /** Lets the connections report the level, which no message confirms. */
+    private void connectAt(int level) {
+        node.formatLevel = level;
+        node.advance(core, 20);
+    }
+
     private void stateLevel(int level) {
         node.receive(core, new PeerMessage.MemberReport(level, 0, 1L << 40, PeerMessage.MemberReport.MAX_BYTES));
     }
 
     private static void assertRejected(CompletableFuture<Result> call, String feature) {
         assertThat(call).isCompletedExceptionally();
-        assertThat(call.handle((result, failure) -> failure).join())
+        assertThat(failureOf(call))
                 .isInstanceOf(NoLeaderException.class)
                 .hasMessageStartingWith("not applied: not every member of the cluster is known to run a release that "
                         + feature + "; upgrade the others, or retry when they are up");
@@ -198,8 +205,7 @@ class VersionGateTest {
     void theNodeAtTheAddressOfASilentMemberDoesNotReportForIt() {
         node.receiveCommitted(core, IsolatedCore.threeVoters(2));
 
-        node.formatLevel = CommandCodec.LEVEL;
-        node.advance(core, 20);
+        connectAt(CommandCodec.LEVEL);
         assertThat(core.membership.formatLevel()).isEqualTo(CommandCodec.LEVEL_1);
 
         node.receivePresence(core, IsolatedCore.THIRD, "node03", "app4:3001");
@@ -213,8 +219,7 @@ class VersionGateTest {
         reportLevel(CommandCodec.LEVEL_8);
 
         node.receivePresence(core, IsolatedCore.LEADER, "node01", "app3:3001");
-        node.formatLevel = CommandCodec.LEVEL;
-        node.advance(core, 20);
+        connectAt(CommandCodec.LEVEL);
 
         assertThat(core.membership.formatLevel()).isEqualTo(CommandCodec.LEVEL_8);
     }
@@ -229,8 +234,7 @@ class VersionGateTest {
             reportLevel(0);
         }
 
-        node.formatLevel = CommandCodec.LEVEL;
-        node.advance(core, 20);
+        connectAt(CommandCodec.LEVEL);
         assertThat(core.membership.formatLevel()).isEqualTo(CommandCodec.LEVEL_8);
 
         reportLevel(CommandCodec.LEVEL);
@@ -241,10 +245,8 @@ class VersionGateTest {
     void aRollbackIsRememberedIfTheMemberStopsBeforeItsNextMessage() {
         reportLevel(CommandCodec.LEVEL);
 
-        node.formatLevel = CommandCodec.LEVEL_8;
-        node.advance(core, 20);
-        node.formatLevel = 0;
-        node.advance(core, 20);
+        connectAt(CommandCodec.LEVEL_8);
+        connectAt(0);
 
         assertThat(core.membership.formatLevel()).isEqualTo(CommandCodec.LEVEL_8);
     }
@@ -257,8 +259,7 @@ class VersionGateTest {
 
         for (int level : new int[] {CommandCodec.LEVEL_8, CommandCodec.LEVEL}) {
             node.receivePresence(core, IsolatedCore.LEADER, "node01", "app3:3001");
-            node.formatLevel = level;
-            node.advance(core, 20);
+            connectAt(level);
             node.receivePresence(core, IsolatedCore.LEADER, "node01", "app3:3001");
             node.advance(core, 20);
 
@@ -270,8 +271,7 @@ class VersionGateTest {
     void theFirstLevelAtAnAddressDoesNotCountForAMemberThatHasDisconnected() {
         core.peerLost(IsolatedCore.LEADER);
 
-        node.formatLevel = CommandCodec.LEVEL;
-        node.advance(core, 20);
+        connectAt(CommandCodec.LEVEL);
 
         assertThat(core.membership.formatLevel()).isEqualTo(CommandCodec.LEVEL_1);
     }
@@ -419,6 +419,6 @@ class VersionGateTest {
         var send = gated("a", 10_000);
         advance(20);
         session.close(() -> new ClosedException("not applied"), "closed");
-        assertThat(send.handle((result, failure) -> failure).join()).isInstanceOf(ClosedException.class);
+        assertThat(failureOf(send)).isInstanceOf(ClosedException.class);
     }
 }

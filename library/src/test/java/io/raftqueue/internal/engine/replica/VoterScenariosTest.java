@@ -199,7 +199,7 @@ class VoterScenariosTest {
         List<SimulatedMember> lost = fleet.nodes.members.subList(0, 3).stream()
                 .filter(voter -> voter != survivor)
                 .toList();
-        lost.forEach(fleet::kill);
+        lost.forEach(fleet.nodes::kill);
         fleet.advance(4);
 
         assertThat(fleet.status(fleet.node(3)).leaderId()).isNull();
@@ -346,7 +346,7 @@ class VoterScenariosTest {
                     .contains(running.name + " is running", "stop it first");
         }
 
-        fleet.kill(standby);
+        fleet.nodes.kill(standby);
         fleet.advance(4);
         CompletableFuture<JoinOutcome> removal =
                 fleet.scenario.requestChange(fleet.node(0), Admin.Kind.REMOVE, standby, 5);
@@ -359,7 +359,7 @@ class VoterScenariosTest {
     void aNamesakeAtAnotherAddressWaitsAMinuteAndThenLocksOutItsPredecessor() {
         var fleet = new Fleet(1, 3, false);
         SimulatedMember old = fleet.node(2);
-        fleet.kill(old);
+        fleet.nodes.kill(old);
         SimulatedMember namesake = fleet.create();
         namesake.name = old.name;
         fleet.start(namesake);
@@ -369,7 +369,7 @@ class VoterScenariosTest {
 
         fleet.start(old);
         fleet.within(10, () -> fleet.status(old).notReady().toString().contains("node2 is a member at host3"));
-        fleet.kill(namesake);
+        fleet.nodes.kill(namesake);
         fleet.advance(65);
 
         assertThat(fleet.status(old).notReady().get(0)).contains("start this node with an empty directory");
@@ -456,7 +456,7 @@ class VoterScenariosTest {
 
     private static void stopAllAndRecover(Fleet fleet, SimulatedMember survivor) {
         fleet.scenario.awaitResult(fleet.send(survivor, 10));
-        fleet.running().forEach(fleet::kill);
+        fleet.running().forEach(fleet.nodes::kill);
         fleet.nodes.restored();
         try (DataDirectory directory = DataDirectory.open(survivor.disk, "", () -> new UUID(0, 0))) {
             directory.beginGeneration(new UUID(7, 7));

@@ -95,7 +95,7 @@ class VoterSimulationTest {
             switch (fleet.nodes.random.nextInt(4)) {
                 case 0 -> fleet.closeWithinGracePeriod(List.of(next));
                 case 1 -> fleet.nodes.crash(next, true); // no connection breaks
-                default -> fleet.kill(next);
+                default -> fleet.nodes.kill(next);
             }
         }
     }
@@ -119,7 +119,7 @@ class VoterSimulationTest {
         } else if (choice == 3) {
             fleet.nodes.crash(member, true);
         } else if (choice == 4 && leader != null) {
-            fleet.kill(leader);
+            fleet.nodes.kill(leader);
         } else if (choice == 5) {
             fleet.nodes.isolate(leader == null || fleet.nodes.random.nextBoolean() ? member : leader);
         } else if (choice == 6) {

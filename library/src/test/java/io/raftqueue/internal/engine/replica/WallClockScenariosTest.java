@@ -22,26 +22,27 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests durations across restarts, power cuts and pauses of the whole cluster, while the wall clocks keep running. */
 @Tag("deterministic")
 class WallClockScenariosTest {
+    private NodeScenario scenario;
+
     private static MessageBody body(String key) {
         return new MessageBody(new byte[10], "text/plain", Map.of(), 0, key);
     }
 
-    private static long send(NodeScenario scenario, long delaySeconds, long timeToLiveSeconds, String key) {
-        Result sent = scenario.apply(new SendingCommand.SendEach(
-                NodeScenario.QUEUE,
-                List.of(new SendingCommand.OutgoingMessage(
-                        body(key),
-                        delaySeconds > 0 ? delaySeconds * 1_000 : -1,
-                        timeToLiveSeconds > 0 ? timeToLiveSeconds * 1_000 : -1))));
-        return ((Result.SentEach) sent).ids().get(0);
+    private long send(long delaySeconds, long timeToLiveSeconds, String key) {
+        long delay = delaySeconds > 0 ? delaySeconds * 1_000 : -1;
+        long timeToLive = timeToLiveSeconds > 0 ? timeToLiveSeconds * 1_000 : -1;
+        var message = new SendingCommand.OutgoingMessage(body(key), delay, timeToLive);
+        return ((Result.SentEach) scenario.apply(sendCopies(NodeScenario.QUEUE, 1, message)))
+                .ids()
+                .get(0);
     }
 
-    private static void restartAllAfter(NodeScenario scenario, int seconds) {
+    private void restartAllAfter(int seconds) {
         scenario.killAll();
-        startAllAfter(scenario, seconds);
+        startAllAfter(seconds);
     }
 
-    private static void startAllAfter(NodeScenario scenario, int seconds) {
+    private void startAllAfter(int seconds) {
         scenario.advance(seconds);
         List.copyOf(scenario.nodes.members).forEach(scenario.nodes::start);
         scenario.awaitLeader();
@@ -50,21 +51,21 @@ class WallClockScenariosTest {
     @ParameterizedTest
     @ValueSource(ints = {1, 3})
     void delaysAndTtlsElapseDuringOutage(int voters) {
-        NodeScenario scenario = new NodeScenario(voters);
-        send(scenario, 15, 0, null);
+        scenario = new NodeScenario(voters);
+        send(15, 0, null);
         scenario.advance(1);
-        restartAllAfter(scenario, 20);
-        assertThat(taken(scenario)).as("due meanwhile").isEqualTo(1);
+        restartAllAfter(20);
+        assertThat(taken()).as("due meanwhile").isEqualTo(1);
 
-        send(scenario, 0, 15, null);
+        send(0, 15, null);
         scenario.advance(1);
-        restartAllAfter(scenario, 20);
-        assertThat(taken(scenario)).as("expired meanwhile").isZero();
+        restartAllAfter(20);
+        assertThat(taken()).as("expired meanwhile").isZero();
     }
 
     @Test
     void firstReadAfterAnOutageSeesAllThatFellDue() {
-        NodeScenario scenario = new NodeScenario(1);
+        scenario = new NodeScenario(1);
         SimulatedMember node = scenario.leader();
         scenario.apply(
                 sendCopies(NodeScenario.QUEUE, 5_000, new SendingCommand.OutgoingMessage(body(null), 15_000, -1)));
@@ -85,112 +86,110 @@ class WallClockScenariosTest {
     @ParameterizedTest
     @ValueSource(ints = {1, 3})
     void idempotencyKeyExpiresAfterWindow(int voters) {
-        NodeScenario scenario = new NodeScenario(voters);
-        long first = send(scenario, 0, 0, "nightly");
-        restartAllAfter(scenario, 300);
-        assertThat(send(scenario, 0, 0, "nightly")).isEqualTo(first);
-        restartAllAfter(scenario, 400);
-        assertThat(send(scenario, 0, 0, "nightly")).isGreaterThan(first);
+        scenario = new NodeScenario(voters);
+        long first = send(0, 0, "nightly");
+        restartAllAfter(300);
+        assertThat(send(0, 0, "nightly")).isEqualTo(first);
+        restartAllAfter(400);
+        assertThat(send(0, 0, "nightly")).isGreaterThan(first);
     }
 
     @ParameterizedTest
     @ValueSource(ints = {1, 3})
     void leasePausesDuringOutageAndExpiresAcrossShortRuns(int voters) {
-        NodeScenario scenario = new NodeScenario(voters);
-        send(scenario, 0, 0, null);
+        scenario = new NodeScenario(voters);
+        send(0, 0, null);
         scenario.apply(new DeliveryCommand.Lease(NodeScenario.QUEUE, 1, 0, 8_000, 7));
-        restartAllAfter(scenario, 60);
-        assertThat(taken(scenario))
-                .as("the lease does not run during the outage")
-                .isZero();
+        restartAllAfter(60);
+        assertThat(taken()).as("the lease does not run during the outage").isZero();
         for (int run = 0; run < 4; run++) {
             scenario.advance(3);
-            restartAllAfter(scenario, 1);
+            restartAllAfter(1);
         }
-        assertThat(taken(scenario)).isEqualTo(1);
+        assertThat(taken()).isEqualTo(1);
     }
 
     @ParameterizedTest
     @ValueSource(longs = {3_600_000, -3_600_000})
     void oneWrongClockExpiresNothingEarly(long error) {
-        NodeScenario scenario = new NodeScenario(3);
-        send(scenario, 100, 0, null);
+        scenario = new NodeScenario(3);
+        send(100, 0, null);
         scenario.advance(1);
         scenario.nodes.members.get(0).wallClockOffset = error;
-        restartAllAfter(scenario, 20);
-        assertThat(taken(scenario)).isZero();
+        restartAllAfter(20);
+        assertThat(taken()).isZero();
         scenario.advance(90);
-        assertThat(taken(scenario)).isEqualTo(1);
+        assertThat(taken()).isEqualTo(1);
     }
 
     /** No member knows whether the workers could use that time, because their acks were blocked too. */
     @ParameterizedTest
     @ValueSource(ints = {1, 3})
     void leasePausesWhileClusterIsSuspended(int voters) {
-        NodeScenario scenario = new NodeScenario(voters);
-        send(scenario, 0, 0, null);
-        send(scenario, 30, 0, null);
+        scenario = new NodeScenario(voters);
+        send(0, 0, null);
+        send(30, 0, null);
         scenario.apply(new DeliveryCommand.Lease(NodeScenario.QUEUE, 1, 0, 8_000, 7));
         scenario.nodes.members.forEach(m -> m.paused = true);
         scenario.advance(60);
         scenario.nodes.members.forEach(m -> m.paused = false);
         scenario.advance(2);
         scenario.awaitLeader();
-        assertThat(taken(scenario)).as("the delayed one is due").isEqualTo(1);
-        assertThat(taken(scenario)).as("the other one is still leased").isZero();
+        assertThat(taken()).as("the delayed one is due").isEqualTo(1);
+        assertThat(taken()).as("the other one is still leased").isZero();
         scenario.advance(9);
-        assertThat(taken(scenario)).isEqualTo(1);
+        assertThat(taken()).isEqualTo(1);
     }
 
     /** Cluster time follows the leader's clock and drifts a little with each leader. */
     @Test
     void deduplicationWindowHoldsDespiteClockDrift() {
-        NodeScenario scenario = new NodeScenario(3);
+        scenario = new NodeScenario(3);
         scenario.apply(new Command.Configure(NodeScenario.QUEUE, Map.of(Setting.DEDUPLICATION_WINDOW, 60_000L)));
         scenario.leader().clockRate = 0.5;
         scenario.advance(140);
-        long first = send(scenario, 0, 0, "once");
-        restartAllAfter(scenario, 5);
-        assertThat(send(scenario, 0, 0, "once")).isEqualTo(first);
+        long first = send(0, 0, "once");
+        restartAllAfter(5);
+        assertThat(send(0, 0, "once")).isEqualTo(first);
     }
 
-    private static void powerCut(NodeScenario scenario, int seconds) {
+    private void powerCut(int seconds) {
         for (SimulatedMember member : scenario.nodes.members) {
             member.disk = member.disk.crash(write -> false);
             scenario.nodes.crash(member, false);
         }
-        startAllAfter(scenario, seconds);
+        startAllAfter(seconds);
     }
 
     /** A power cut loses unsynced writes. The first clock checkpoint, and any that corrects it, must survive one. */
     @ParameterizedTest
     @ValueSource(ints = {1, 3})
     void delayElapsesDuringFirstPowerCut(int voters) {
-        NodeScenario scenario = new NodeScenario(voters);
-        send(scenario, 30, 0, null);
+        scenario = new NodeScenario(voters);
+        send(30, 0, null);
         scenario.advance(5);
 
-        powerCut(scenario, 60);
+        powerCut(60);
 
-        assertThat(taken(scenario)).isEqualTo(1);
+        assertThat(taken()).isEqualTo(1);
     }
 
     /** Models machines without a clock battery, whose clock is set shortly after each boot. */
     @ParameterizedTest
     @ValueSource(ints = {1, 3})
     void clockStepBeforePowerCutExpiresNothingEarly(int voters) {
-        NodeScenario scenario = new NodeScenario(voters);
+        scenario = new NodeScenario(voters);
         scenario.advance(2);
         scenario.nodes.members.forEach(
                 member -> member.core.wallClock.close()); // leaves an older clock checkpoint on disk
         scenario.nodes.members.forEach(member -> member.wallClockOffset = 3_600_000);
         scenario.advance(2);
-        send(scenario, 0, 600, null);
+        send(0, 600, null);
         scenario.advance(5);
 
-        powerCut(scenario, 10);
+        powerCut(10);
 
-        assertThat(taken(scenario)).as("the TTL is ten minutes").isEqualTo(1);
+        assertThat(taken()).as("the TTL is ten minutes").isEqualTo(1);
     }
 
     /**
@@ -201,8 +200,8 @@ class WallClockScenariosTest {
     @ParameterizedTest
     @ValueSource(ints = {3, 30})
     void delayElapsesIfClusterStopsRightAfterCatchUp(int steps) {
-        NodeScenario scenario = new NodeScenario(3);
-        send(scenario, 150, 0, null);
+        scenario = new NodeScenario(3);
+        send(150, 0, null);
         scenario.advance(1);
         SimulatedMember late = scenario.leader();
         scenario.nodes.crash(late, false);
@@ -217,10 +216,10 @@ class WallClockScenariosTest {
         scenario.nodes.start(leader);
         scenario.awaitLeader();
 
-        assertThat(taken(scenario)).as("a delay of 150 s, after 200 s").isEqualTo(1);
+        assertThat(taken()).as("a delay of 150 s, after 200 s").isEqualTo(1);
     }
 
-    private static void stallAndResume(NodeScenario scenario, int millis) {
+    private void stallAndResume(int millis) {
         scenario.nodes.advance(millis);
         scenario.step(5);
     }
@@ -230,17 +229,17 @@ class WallClockScenariosTest {
      */
     @Test
     void nextLongStallExpiresNothingEarly() {
-        NodeScenario scenario = new NodeScenario(1);
-        send(scenario, 0, 600, null);
-        stallAndResume(scenario, 600);
+        scenario = new NodeScenario(1);
+        send(0, 600, null);
+        stallAndResume(600);
         scenario.leader().wallClockOffset = 3_600_000;
         for (int i = 0; i < 100; i++) {
-            stallAndResume(scenario, 600);
+            stallAndResume(600);
         }
-        stallAndResume(scenario, 5_000);
+        stallAndResume(5_000);
         scenario.advance(2);
 
-        assertThat(taken(scenario)).as("a TTL of ten minutes, after 75 s").isEqualTo(1);
+        assertThat(taken()).as("a TTL of ten minutes, after 75 s").isEqualTo(1);
     }
 
     /**
@@ -262,7 +261,7 @@ class WallClockScenariosTest {
         assertThat(core.wallClock.latest()).isNotNull().matches(ClockCheckpoint::shared);
     }
 
-    private static int taken(NodeScenario scenario) {
+    private int taken() {
         return scenario.take(NodeScenario.QUEUE, 1);
     }
 }

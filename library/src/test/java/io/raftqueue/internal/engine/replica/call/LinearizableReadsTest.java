@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.replica.call;
 
+import static io.raftqueue.internal.engine.replica.Failures.failureOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.ClosedException;
@@ -32,10 +33,6 @@ class LinearizableReadsTest {
         calls.admit(call);
         reads.add(call);
         return caller;
-    }
-
-    private static Throwable failure(CompletableFuture<?> call) {
-        return call.handle((r, e) -> e).join();
     }
 
     @Test
@@ -76,7 +73,7 @@ class LinearizableReadsTest {
         calls.tick(SECOND, () -> "the state");
         reads.tick();
         assertThat(all)
-                .allSatisfy(f -> assertThat(failure(f))
+                .allSatisfy(f -> assertThat(failureOf(f))
                         .isInstanceOf(NoLeaderException.class)
                         .hasMessageContaining("within 1s"));
         assertThat(cancelled).containsExactlyElementsOf(requested);
@@ -103,8 +100,8 @@ class LinearizableReadsTest {
         reads.retryPending();
         assertThat(requested).containsExactly(1L, 1L);
         reads.close(() -> new ClosedException("closed"));
-        assertThat(failure(inFlight)).isInstanceOf(ClosedException.class);
-        assertThat(failure(queued)).isInstanceOf(ClosedException.class);
+        assertThat(failureOf(inFlight)).isInstanceOf(ClosedException.class);
+        assertThat(failureOf(queued)).isInstanceOf(ClosedException.class);
     }
 
     @Test
@@ -117,7 +114,7 @@ class LinearizableReadsTest {
         for (int i = 0; i < OpenCalls.MAX_WAITING / 8 * 9; i++) {
             waiting.add(read());
         }
-        assertThat(failure(read())).isInstanceOf(OverloadedException.class);
+        assertThat(failureOf(read())).isInstanceOf(OverloadedException.class);
         assertThat(waiting).noneMatch(CompletableFuture::isDone);
     }
 }

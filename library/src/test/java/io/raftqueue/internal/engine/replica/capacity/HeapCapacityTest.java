@@ -162,11 +162,7 @@ class HeapCapacityTest extends SmallHeapFixture {
 
     @Test
     void idempotencyKeysStopOnlyTheirQueue() {
-        int sent = 0;
-        while (!isRejected(keyed("q", sent)) && sent < 50_000) {
-            apply(keyed("q", sent++));
-        }
-        assertThat(sent).isBetween(3_000, 8_000);
+        assertThat(applyUntilRejected(n -> keyed("q", n))).isBetween(3_000, 8_000);
         assertThat(isRejected(new Command.Send("q", PLAIN))).isFalse();
         assertThat(isRejected(delayed("q", 3)))
                 .as("delayed messages that take more than a key")
@@ -198,8 +194,7 @@ class HeapCapacityTest extends SmallHeapFixture {
         assertThat(isRejected(sendAs("small", 1))).isFalse();
         assertThat(isRejected(lease())).isFalse();
         var followUp = new SendingCommand.TargetedSend("q", ofTenant("large"));
-        assertThat(isRejected(
-                        new SendingCommand.AckAndSend("q", 1, new DeliveryCommand.Delivery(1, 1), List.of(followUp))))
+        assertThat(isRejected(ackAndSend(List.of(followUp))))
                 .as("its workers go on")
                 .isFalse();
         assertUnharmed("healthy");
@@ -268,9 +263,7 @@ class HeapCapacityTest extends SmallHeapFixture {
         apply(subscribe("t", 3));
         assertThat(Growth.of(keyed("t", 0), state::stats).bytes())
                 .isEqualTo(Growth.of(keyed("q", 0), state::stats).bytes());
-        for (int sent = 0; !isRejected(keyed("t", sent)) && sent < 50_000; sent++) {
-            apply(keyed("t", sent));
-        }
+        applyUntilRejected(n -> keyed("t", n));
         assertThat(rejection(keyed("t", -1))).hasMessageContaining("queue t has used up");
         assertUnharmed("s0");
     }
@@ -297,20 +290,14 @@ class HeapCapacityTest extends SmallHeapFixture {
     @Test
     void largeTenantIsRejectedFirstIfItsKeysFillTheTopic() {
         apply(subscribe("t", subscriber("q", false)));
-        int sent = 0;
-        for (; !isRejected(keyedAs("large", sent)) && sent < 50_000; sent++) {
-            apply(keyedAs("large", sent));
-        }
+        int sent = applyUntilRejected(n -> keyedAs("large", n));
         assertThat(rejection(keyedAs("large", sent))).hasMessageContainingAll("tenant large of queue t", "has used up");
         assertThat(isRejected(keyedAs("small", sent))).isFalse();
     }
 
     @Test
     void keysOfIdenticalMessagesLeaveRoomForDifferentOnesOfOtherTenants() {
-        int sent = 0;
-        for (; !isRejected(keyedAs("large", sent)) && sent < 50_000; sent++) {
-            apply(keyedAs("large", sent));
-        }
+        int sent = applyUntilRejected(n -> keyedAs("large", n));
         assertThat(rejection(keyedAs("large", sent))).hasMessageContaining("tenant large of queue t has used up");
 
         for (int i = 1; i <= 50; i++) {
@@ -324,21 +311,16 @@ class HeapCapacityTest extends SmallHeapFixture {
     void fullQueueDoesNotRefuseAnAtomicSendThatAddsNothingToIt() {
         fillWithDelayed("q");
         var plain = new SendingCommand.TargetedSend("q", PLAIN);
-        assertThat(isRejected(new SendingCommand.SendMany(
-                        "q", List.of(plain, new SendingCommand.TargetedSend("healthy", delayed())))))
-                .isFalse();
-        assertThat(isRejected(new SendingCommand.SendMany(
-                        "q", List.of(plain, new SendingCommand.TargetedSend("q", delayed())))))
-                .isTrue();
+        for (String target : List.of("healthy", "q")) {
+            var sends = List.of(plain, new SendingCommand.TargetedSend(target, delayed()));
+            assertThat(isRejected(new SendingCommand.SendMany("q", sends))).isEqualTo(target.equals("q"));
+        }
     }
 
     /** A producer of batches is stopped although a single message would still fit. */
     @Test
     void refusedBatchIsReportedUntilItFits() {
-        var batch = delayed("q", 1_000);
-        while (!isRejected(batch)) {
-            apply(batch);
-        }
+        applyUntilRejected(n -> delayed("q", 1_000));
         assertThat(isRejected(sendDelayed())).isFalse();
         assertThat(capacity.refusesSends("q")).isTrue();
         assertThat(capacity.refusesSends("healthy")).isFalse();
@@ -425,11 +407,7 @@ class HeapCapacityTest extends SmallHeapFixture {
     void firstMessagesAndLeasesOfManyQueuesLeaveRoomForATinyOne() {
         capacity = new HeapCapacity(new HeapBudget(128 << 20), new QueueUsages(() -> this.state), () -> 0);
         IntStream.range(0, 9_000).forEach(queue -> apply(new Command.Configure("q" + queue, 0, 0)));
-        Command send = delayed("q0", 1_000);
-        // The index stands for the state of many medium queues, which would take long to build.
-        for (long bytes = 0; !isRejected(send); bytes += 100_000) {
-            capacity.setLogIndexBytes(bytes);
-        }
+        fillWithIndex();
 
         for (int queue = 1; queue < 9_000; queue++) {
             apply(new Command.SendAll("q" + queue, List.of(PLAIN, PLAIN)));
@@ -464,15 +442,20 @@ class HeapCapacityTest extends SmallHeapFixture {
         capacity = new HeapCapacity(new HeapBudget(128 << 20), new QueueUsages(() -> this.state), () -> 0);
         apply(new Command.Configure("healthy", 0, 0));
         IntStream.range(0, 8_000).forEach(n -> apply(delayed("q" + n, 1)));
-        Command send = delayed("q0", 1_000);
-        for (long bytes = 0; !isRejected(send); bytes += 100_000) {
-            capacity.setLogIndexBytes(bytes);
-        }
+        fillWithIndex();
 
         IntStream.range(0, 8_000).forEach(n -> apply(new Command.SendAll("q" + n, Collections.nCopies(32, PLAIN))));
         reclaimHeap();
 
         assertThat(rejection(keyed("healthy", 0))).isNull();
+    }
+
+    /** The index stands for the state of many medium queues, which would take long to build. */
+    private void fillWithIndex() {
+        Command send = delayed("q0", 1_000);
+        for (long bytes = 0; !isRejected(send); bytes += 100_000) {
+            capacity.setLogIndexBytes(bytes);
+        }
     }
 
     /** Does what the leader does, and returns the number of commands. */
@@ -524,7 +507,7 @@ class HeapCapacityTest extends SmallHeapFixture {
         for (; time < 99_000; time += 1_001) {
             for (String target : targets) {
                 var sends = List.of(new SendingCommand.TargetedSend(target, plain));
-                if (!isRejected(new SendingCommand.AckAndSend("q", 1, new DeliveryCommand.Delivery(1, 1), sends))) {
+                if (!isRejected(ackAndSend(sends))) {
                     apply(new Command.Send(target, PLAIN)); // adds to the target what the ack would
                 }
             }
@@ -617,22 +600,20 @@ class HeapCapacityTest extends SmallHeapFixture {
     @Test
     void ackThatSendsManyDelayedMessagesIsRejectedByItsTarget() {
         fillWithDelayed("q");
-        assertThat(isRejected(ackAndSend("q", 100)))
+        assertThat(isRejected(ackAndSendDelayed("q", 100)))
                 .as("up to the limit for leases")
                 .isFalse();
 
         failUntilRejected("q", NackType.REJECT);
-        assertThat(isRejected(ackAndSend("q", 100))).isTrue();
-        assertThat(isRejected(ackAndSend("q", 1))).isFalse();
-        assertThat(isRejected(ackAndSend("other", 100)))
+        assertThat(isRejected(ackAndSendDelayed("q", 100))).isTrue();
+        assertThat(isRejected(ackAndSendDelayed("q", 1))).isFalse();
+        assertThat(isRejected(ackAndSendDelayed("other", 100)))
                 .as("workers empty a full queue into others")
                 .isFalse();
     }
 
-    private static Command ackAndSend(String target, int count) {
-        var to = new SendingCommand.TargetedSend(target, delayed());
-        return new SendingCommand.AckAndSend(
-                "q", 1, new DeliveryCommand.Delivery(1, 1), Collections.nCopies(count, to));
+    private static Command ackAndSendDelayed(String target, int count) {
+        return ackAndSend(Collections.nCopies(count, new SendingCommand.TargetedSend(target, delayed())));
     }
 
     @Test
@@ -691,10 +672,7 @@ class HeapCapacityTest extends SmallHeapFixture {
     void aFullQueueTakesOnlyAFewMessagesOfNewTenants() {
         fillWithDelayed("q");
         assertThat(capacity.refusesSends("q", "new")).isFalse();
-        int tenants = 0;
-        while (!isRejected(sendAs("t" + tenants, 1))) {
-            apply(sendAs("t" + tenants++, 1));
-        }
+        int tenants = applyUntilRejected(n -> sendAs("t" + n, 1));
 
         assertThat(tenants).isBetween(1, 50);
         assertThat(capacity.refusesSends("q", "new")).isTrue();
@@ -805,10 +783,7 @@ class HeapCapacityTest extends SmallHeapFixture {
 
     @Test
     void newQueuesAreRefusedBeforeTheyFillTheHeap() {
-        int queues = 0;
-        for (; queues < 1_000 && !isRejected(new Command.Send("q" + queues, PLAIN)); queues++) {
-            apply(new Command.Send("q" + queues, PLAIN));
-        }
+        int queues = applyUntilRejected(n -> new Command.Send("q" + n, PLAIN));
 
         assertThat(queues).isBetween(40, 100);
         assertThat(rejection(new Command.Configure("new", 0, 0))).hasMessageContaining("the queues themselves");

@@ -39,8 +39,7 @@ class HeapLimitsTest extends SmallHeapFixture {
         var twice = Collections.nCopies(2, new SendingCommand.TargetedSend("q", delayed()));
 
         assertThat(usedAtBoundary(sendDelayed())).isEqualTo(300_000);
-        assertThat(usedAtBoundary(new SendingCommand.AckAndSend("q", 1, new DeliveryCommand.Delivery(1, 1), twice)))
-                .isEqualTo(375_000);
+        assertThat(usedAtBoundary(ackAndSend(twice))).isEqualTo(375_000);
     }
 
     @Test

@@ -52,9 +52,7 @@ class HeapMarginTest extends SmallHeapFixture {
         apply(subscribe("t", 10));
         fillWithLabelsExcept(200_000);
         fillWithTenants("q", 2, 100);
-        for (int tenant = 0; !isRejected(sendAs("small" + tenant, 20)); tenant++) {
-            apply(sendAs("small" + tenant, 20));
-        }
+        applyUntilRejected(tenant -> sendAs("small" + tenant, 20));
         for (int queue = 0; queue < 12; queue++) {
             fillWithTenants("idle" + queue, 1, 100);
         }

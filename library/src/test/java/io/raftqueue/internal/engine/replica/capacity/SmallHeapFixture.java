@@ -18,6 +18,7 @@ import io.raftqueue.internal.model.command.SendingCommand;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.function.IntFunction;
 
 /** A state and its admission. Its 600,000 bytes of heap hold some ten thousand tracked messages. */
 abstract class SmallHeapFixture {
@@ -125,6 +126,19 @@ abstract class SmallHeapFixture {
         if (!isRejected(command)) {
             apply(command);
         }
+    }
+
+    /** Applies the numbered commands until one is rejected, and returns its number. */
+    int applyUntilRejected(IntFunction<Command> commands) {
+        int number = 0;
+        for (; !isRejected(commands.apply(number)) && number < 50_000; number++) {
+            apply(commands.apply(number));
+        }
+        return number;
+    }
+
+    static Command ackAndSend(List<SendingCommand.TargetedSend> sends) {
+        return new SendingCommand.AckAndSend("q", 1, new DeliveryCommand.Delivery(1, 1), sends);
     }
 
     /** Ends the delays of the messages in the queue q. */

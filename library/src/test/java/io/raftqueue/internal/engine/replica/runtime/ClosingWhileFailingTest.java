@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.replica.runtime;
 
+import static io.raftqueue.internal.engine.replica.Failures.failureOf;
 import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.QUEUE;
 import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.blockRaftThread;
 import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.body;
@@ -199,7 +200,7 @@ class ClosingWhileFailingTest {
         for (int i = 0; i <= OpenCalls.MAX_WAITING; i++) {
             last = replica.submit(send, deadlineIn(Duration.ofMinutes(1)));
         }
-        return last.handle((done, failure) -> failure).join();
+        return failureOf(last);
     }
 
     /** The leader may still carry out the change. */

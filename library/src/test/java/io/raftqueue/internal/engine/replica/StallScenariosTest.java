@@ -11,19 +11,17 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/**
- * A single voter remains leader after a stall. Commands forwarded by a learner must then follow the new no-op, like its
- * own.
- */
-@Tag("deterministic")
-class StalledSingleVoterTest {
+/** Messages that arrive while a member is stalled must not distort the wall clock of the cluster. */
+class StallScenariosTest {
     private static boolean isResponse(PeerMessage message) {
         return message instanceof PeerMessage.Consensus c
                 && (c.envelope().message() instanceof RaftMessage.AppendResponse
                         || c.envelope().message() instanceof RaftMessage.HeartbeatResponse);
     }
 
+    /** A single voter remains leader after a stall. Forwarded commands must then follow the new no-op, like its own. */
     @Test
+    @Tag("deterministic")
     void messageFromLearnerGetsFullTtl() {
         NodeScenario scenario = new NodeScenario(1);
         SimulatedMember leader = scenario.leader();
@@ -54,6 +52,7 @@ class StalledSingleVoterTest {
 
     /** The no-op that adds the stall to the wall clock must wait for disk space. The stall is no clock step meanwhile. */
     @Test
+    @Tag("deterministic")
     void delayElapsesDuringStallOnFullDisk() {
         NodeScenario scenario = new NodeScenario(1);
         SimulatedMember node = scenario.leader();
@@ -70,5 +69,32 @@ class StalledSingleVoterTest {
         scenario.advance(2);
 
         assertThat(scenario.take("delayed", 1)).isEqualTo(1);
+    }
+
+    /** Machines are not paused at the same instant, so the followers find a stale heartbeat when they resume. */
+    @Test
+    void delayElapsesDuringStaggeredPause() {
+        NodeScenario scenario = new NodeScenario(3);
+        scenario.apply(timedSend(NodeScenario.QUEUE, 30_000, -1));
+        scenario.advance(1);
+        scenario.followers().forEach(m -> m.paused = true);
+        scenario.step(25);
+        scenario.nodes.members.forEach(m -> m.paused = true);
+        scenario.advance(60);
+        scenario.nodes.members.forEach(m -> m.paused = false);
+        scenario.nodes.members.forEach(
+                m -> { // as on the Raft thread, queued messages are processed before the tick
+                    for (int from = 0; from < 3; from++) {
+                        while (scenario.nodes.network.pending(from, m.slot)) {
+                            m.receive(scenario.nodes.network.poll(from, m.slot, false));
+                        }
+                    }
+                });
+        scenario.advance(5);
+        scenario.awaitLeader();
+
+        assertThat(scenario.take(NodeScenario.QUEUE, 1))
+                .as("a delay of 30 s, after 66 s")
+                .isEqualTo(1);
     }
 }
