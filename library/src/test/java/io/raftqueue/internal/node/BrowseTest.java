@@ -24,18 +24,13 @@ import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** Tests browsing concurrently with sends and takes. */
-class BrowseTest {
+class BrowseTest extends SingleNodeTestBase {
     private static final int WAITING = 300;
     private static final int BROWSES = 2_000;
 
-    @AutoClose
-    private final SingleNodeFixture fixture = new SingleNodeFixture();
-
-    private final RaftQueue<String> queue = fixture.queue();
     private final AtomicBoolean stop = new AtomicBoolean();
 
     /**
@@ -58,7 +53,7 @@ class BrowseTest {
     /** Takes and returns messages, which moves them in the log, while a slow reader holds the first one. */
     private void moveMessages() {
         queue.pollAsync(5, Duration.ZERO).join().putBack().join();
-        fixture.replica.forgetOldBodies();
+        replica.forgetOldBodies();
     }
 
     private RaftQueue<String> slowlyRead(Runnable duringDecode) {
@@ -105,7 +100,7 @@ class BrowseTest {
         assertThat(view).isEmpty();
         assertThat(queue.poll()).isNull();
         assertThat(queue.size()).isEqualTo(2);
-        assertThat(fixture.node.queueStats("orders").blocked()).isEqualTo(2);
+        assertThat(stats().blocked()).isEqualTo(2);
         queue.send("bob's");
         assertThat(queue.peek()).extracting(Message::payload).isEqualTo("bob's");
         assertThat(view).containsExactly("bob's");

@@ -1,12 +1,12 @@
 package io.raftqueue.internal.node;
 
+import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.onFailure;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.ClosedException;
 import io.raftqueue.NodeFailedException;
-import io.raftqueue.NodeListener;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.PayloadCodec;
@@ -67,9 +67,7 @@ class CallersOnCloseTest extends SingleNodeTestBase {
     @Test
     void closingAHandleLetsATakingThreadHaveTheMessageThatIsBeingRemoved() throws Exception {
         queue.send("just in time");
-        replica.hold();
-        FutureTask<String> taker = Threads.runOnNewThread(queue::take);
-        await().until(() -> replica.heldCommands() == 1);
+        FutureTask<String> taker = inFlight(() -> Threads.runOnNewThread(queue::take));
         queue.close();
         replica.release();
         assertThat(taker.get(60, TimeUnit.SECONDS)).isEqualTo("just in time");
@@ -78,9 +76,7 @@ class CallersOnCloseTest extends SingleNodeTestBase {
     @Test
     void closingAHandleCompletesInFlightPollAndDrain() throws Exception {
         queue.sendAll(List.of("polled", "drained", "also drained"));
-        replica.hold();
-        CompletableFuture<String> poll = queue.pollAsync();
-        await().until(() -> replica.heldCommands() == 1);
+        CompletableFuture<String> poll = inFlight(queue::pollAsync);
         List<String> drained = new ArrayList<>();
         FutureTask<?> drain =
                 Threads.runOnNewThread(() -> queue.asBlockingQueue().drainTo(drained, 2));
@@ -95,9 +91,7 @@ class CallersOnCloseTest extends SingleNodeTestBase {
     @Test
     void waiterOfClosedHandleFailsAfterEmptyTake() throws Exception {
         queue.send("purged");
-        replica.hold();
-        FutureTask<Long> purge = Threads.runOnNewThread(fixture.queue()::purge);
-        await().until(() -> replica.heldCommands() == 1);
+        FutureTask<Long> purge = inFlight(() -> Threads.runOnNewThread(fixture.queue()::purge));
         CompletableFuture<String> closedWaiter = longPoll();
         await().until(() -> replica.heldCommands() == 2);
         queue.close();
@@ -109,9 +103,7 @@ class CallersOnCloseTest extends SingleNodeTestBase {
     @Test
     void lostResponseAfterCloseIsOutcomeUnknown() {
         queue.send("perhaps gone");
-        replica.hold();
-        CompletableFuture<String> waiter = longPoll();
-        await().until(() -> replica.heldCommands() == 1);
+        CompletableFuture<String> waiter = inFlight(this::longPoll);
         queue.close();
         replica.loseHeld();
         assertThatThrownBy(waiter::join).hasCauseInstanceOf(OutcomeUnknownException.class);
@@ -122,9 +114,7 @@ class CallersOnCloseTest extends SingleNodeTestBase {
     void closedHandleWaitsAtMostTheCallTimeout() {
         RaftQueue<String> shortTimeout = queue.withTimeout(Duration.ofMillis(50));
         queue.send("late");
-        replica.hold();
-        CompletableFuture<String> waiter = shortTimeout.pollAsync(Duration.ofHours(1));
-        await().until(() -> replica.heldCommands() == 1);
+        CompletableFuture<String> waiter = inFlight(() -> shortTimeout.pollAsync(Duration.ofHours(1)));
         shortTimeout.close();
         assertThatThrownBy(waiter::join).hasCauseInstanceOf(OutcomeUnknownException.class);
         replica.release();
@@ -165,12 +155,7 @@ class CallersOnCloseTest extends SingleNodeTestBase {
     void failureDuringStartupIsReported() {
         var reported = new CompletableFuture<Throwable>();
         var cause = new java.io.IOException("written by another release");
-        var options = replica.options().withListeners(List.of(new NodeListener() {
-            @Override
-            public void failed(Throwable error) {
-                reported.complete(error);
-            }
-        }));
+        var options = replica.options().withListeners(List.of(onFailure(reported::complete)));
         try (var node = MemberNode.start(
                 options,
                 Clock.SYSTEM,
@@ -206,18 +191,11 @@ class CallersOnCloseTest extends SingleNodeTestBase {
         for (int i = 0; i < many; i++) {
             reported.add(longPoll().handle((message, error) -> {
                 arrived.countDown();
-                return awaited(arrived);
+                Threads.waitFor(arrived);
+                return true;
             }));
         }
         fixture.close();
         CompletableFuture.allOf(reported.toArray(CompletableFuture[]::new)).get(20, TimeUnit.SECONDS);
-    }
-
-    private static boolean awaited(CountDownLatch latch) {
-        try {
-            return latch.await(1, TimeUnit.MINUTES);
-        } catch (InterruptedException e) {
-            throw new IllegalStateException(e);
-        }
     }
 }

@@ -17,8 +17,6 @@ import io.raftqueue.StorageFullException;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.internal.base.time.Clock;
-import io.raftqueue.internal.client.http.FixedToken;
-import io.raftqueue.internal.client.http.ServerAddresses;
 import io.raftqueue.simulation.FaultProxy;
 import io.raftqueue.simulation.StubServer;
 import io.raftqueue.simulation.Threads;
@@ -42,18 +40,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(60)
 @ParameterizedClass
 @EnumSource(WritePath.class)
-class ClientBehindBalancerTest {
+class ClientBehindBalancerTest extends BalancerTestBase {
     private static final Duration SHORT_TIMEOUT = Duration.ofMillis(300);
 
-    /** The end of the headers, the version, no cluster id, and the type of a request that waits for messages. */
-    static final String AWAIT = "\r\n\r\n\2\0\22";
-
-    /** The same for a request with commands. */
-    private static final String APPLY = "\r\n\r\n\2\0\1";
-
-    private final SingleNodeFixture fixture = new SingleNodeFixture();
-    private final HttpAdapter http = fixture.serve();
-    private final StubServer balancer = StubServer.withRule(this::forward);
     private final BackoffSkippingClock clock = new BackoffSkippingClock();
     private final AtomicInteger requests = new AtomicInteger();
     private final WritePath path;
@@ -73,14 +62,8 @@ class ClientBehindBalancerTest {
     }
 
     @AfterEach
-    void close() throws IOException {
+    void close() {
         clock.close(client);
-        balancer.close();
-        fixture.close();
-    }
-
-    private byte[] forward(int connection, byte[] request) throws IOException {
-        return StubServer.forward(http.address(), request);
     }
 
     private List<String> stored() {
@@ -113,9 +96,8 @@ class ClientBehindBalancerTest {
     @ValueSource(booleans = {true, false})
     void falseRejectionLosesNoLaterMessage(boolean firstCallerLeaves) {
         var first = new CompletableFuture<CompletableFuture<Long>>();
-        try (var cutOff = new SingleNodeFixture();
-                HttpAdapter cutOffHttp =
-                        HttpAdapter.builder(cutOff.node).address("localhost:0").start()) {
+        try (var cutOff = new SingleNodeFixture()) {
+            HttpAdapter cutOffHttp = cutOff.serve();
             cutOff.replica.leaderless(true);
             balancer.rule = (connection, request) -> {
                 byte[] unused = forward(connection, request);
@@ -172,7 +154,7 @@ class ClientBehindBalancerTest {
 
     /** Forwards each write twice. The node has space only for the first copy, whatever other requests pass meanwhile. */
     private byte[] repeatToFullNode(int connection, byte[] request) throws IOException {
-        if (!new String(request, StandardCharsets.ISO_8859_1).contains(APPLY)) {
+        if (!contains(request, APPLY)) {
             return forward(connection, request);
         }
         synchronized (this) {
@@ -188,7 +170,7 @@ class ClientBehindBalancerTest {
         assertThat(queue.poll()).isNull();
         var released = new CompletableFuture<Void>();
         balancer.rule = (connection, request) -> {
-            if (new String(request, StandardCharsets.ISO_8859_1).contains(APPLY)) {
+            if (contains(request, APPLY)) {
                 released.join();
             }
             return forward(connection, request);
@@ -243,10 +225,9 @@ class ClientBehindBalancerTest {
         var firstApplied = new CompletableFuture<Void>();
         var secondRepeated = new CompletableFuture<Void>();
         try (var other = new SingleNodeFixture();
-                HttpAdapter otherHttp =
-                        HttpAdapter.builder(other.node).address("localhost:0").start();
                 FaultProxy link = new FaultProxy(balancer.address()).delay(Duration.ofMillis(20));
                 RaftQueueClient distant = path.connect(Clock.SYSTEM, link.address())) {
+            HttpAdapter otherHttp = other.serve();
             balancer.rule = (connection, request) -> {
                 String text = new String(request, StandardCharsets.ISO_8859_1);
                 byte[] response = forward(connection, request);
@@ -285,7 +266,7 @@ class ClientBehindBalancerTest {
         fixture.replica.full(true);
         balancer.rule = (connection, request) -> {
             byte[] response = forward(connection, request);
-            if (new String(request, StandardCharsets.ISO_8859_1).contains("the payload")) {
+            if (contains(request, "the payload")) {
                 fixture.replica.leaderless(true);
             }
             return response;
@@ -405,9 +386,8 @@ class ClientBehindBalancerTest {
     /** A Kubernetes service picks a node per connection, and keeps connections open when that node becomes unready. */
     @Test
     void connectionToLeaderlessNodeIsDropped() {
-        try (var cutOff = new SingleNodeFixture();
-                HttpAdapter cutOffHttp =
-                        HttpAdapter.builder(cutOff.node).address("localhost:0").start()) {
+        try (var cutOff = new SingleNodeFixture()) {
+            HttpAdapter cutOffHttp = cutOff.serve();
             cutOff.replica.leaderless(true);
             balancer.rule = (connection, request) ->
                     StubServer.forward((connection == 0 ? cutOffHttp : http).address(), request);
@@ -422,14 +402,7 @@ class ClientBehindBalancerTest {
             requests.incrementAndGet();
             return StubServer.NO_RESPONSE;
         };
-        try (var impatient = new ConnectedClient(
-                ServerAddresses.parse(List.of(balancer.address())).all(),
-                null,
-                FixedToken.NONE,
-                SHORT_TIMEOUT,
-                1_000,
-                4_000,
-                clock)) {
+        try (var impatient = WritePath.CALLER.connect(clock, SHORT_TIMEOUT, 1_000, balancer.address())) {
             var listed = Threads.runOnNewThread(impatient::queues);
             await().until(() -> requests.get() > 0);
             clock.advance(SHORT_TIMEOUT);
@@ -476,7 +449,7 @@ class ClientBehindBalancerTest {
     @Test
     void waiterFailsOverFromUnresponsiveNode() {
         balancer.rule = (connection, request) -> {
-            if (new String(request, StandardCharsets.ISO_8859_1).contains(AWAIT)) {
+            if (contains(request, AWAIT)) {
                 requests.incrementAndGet();
                 return StubServer.NO_RESPONSE;
             }

@@ -14,15 +14,18 @@ import io.raftqueue.RaftQueueClient;
 import io.raftqueue.TestNodes;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.internal.base.time.Clock;
 import io.raftqueue.simulation.FaultProxy;
 import io.raftqueue.simulation.FaultProxy.Fault;
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.Resources;
+import io.raftqueue.simulation.StubServer;
 import io.raftqueue.testing.TestCluster;
 import io.raftqueue.testing.TestClusters;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
@@ -58,9 +61,8 @@ class ClientClusterTest {
         RaftNode foreign = newCluster();
         String address = "localhost:" + FreePorts.one();
         HttpAdapter ownHttp = serve(own, address);
-        RaftQueue<String> queue = jobs(resources.add(RaftQueueClient.builder()
-                .to(address, serve(foreign, "localhost:0").address())
-                .open()));
+        RaftQueue<String> queue = jobs(resources.add(
+                Loopback.connect(address, serve(foreign, "localhost:0").address())));
         queue.send("before");
 
         ownHttp.close();
@@ -80,8 +82,7 @@ class ClientClusterTest {
         RaftNode node = newCluster();
         String address = "localhost:" + FreePorts.one();
         HttpAdapter http = serve(node, address);
-        RaftNode view = jobs(resources.add(RaftQueueClient.builder().to(address).open()))
-                .node();
+        RaftNode view = jobs(resources.add(Loopback.connect(address))).node();
 
         await().until(() -> view.status().ready());
         assertThat(view.status().leaderId()).isEqualTo(node.id());
@@ -109,9 +110,29 @@ class ClientClusterTest {
             });
             addresses.add(proxy.address());
         }
-        RaftQueue<String> queue = jobs(resources.add(
-                RaftQueueClient.builder().to(addresses.toArray(String[]::new)).open()));
+        RaftQueue<String> queue = jobs(resources.add(Loopback.connect(addresses.toArray(String[]::new))));
 
         await().until(() -> queue.send("m".repeat(1_000)) > 0 && lastUsed.get() == cluster.leader());
+    }
+
+    /** A node of another cluster takes over the only address that a client has used so far. */
+    @Test
+    void theClientFindsItsClusterAtAnotherAddress() {
+        var taken = new AtomicBoolean();
+        try (var clusters = new ReplaceableCluster();
+                StubServer first = StubServer.withRule((connection, request) -> StubServer.forward(
+                        (taken.get() ? clusters.replacement : clusters.original).http.address(), request));
+                // Until then it fails, or it would serve the client's search for the leader.
+                StubServer second = StubServer.withRule((connection, request) -> taken.get()
+                        ? StubServer.forward(clusters.original.http.address(), request)
+                        : StubServer.proxyResponse(502));
+                RaftQueueClient client = WritePath.CALLER.connect(Clock.SYSTEM, first.address(), second.address())) {
+            var jobs = jobs(client);
+            jobs.send("before");
+            taken.set(true);
+            jobs.send("after");
+
+            assertThat(jobs(clusters.original.node).size()).isEqualTo(2);
+        }
     }
 }

@@ -13,7 +13,6 @@ import io.raftqueue.TakenMessages;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.internal.base.time.Clock;
 import io.raftqueue.internal.model.backend.QueueBackend;
 import io.raftqueue.internal.model.command.ClientCommand;
@@ -54,16 +53,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Independent calls of a client do not wait for each other, and dependent ones stay in order. */
 @Timeout(60)
-class ClientLanesTest {
+class ClientLanesTest extends BalancerTestBase {
     private static final int LARGE_BYTES = 200_000;
     private static final String LARGE = "l".repeat(LARGE_BYTES);
 
     /** The interval at which a client looks for calls that have timed out or were cancelled. */
     private static final Duration TICK = Duration.ofMillis(20);
 
-    private final SingleNodeFixture fixture = new SingleNodeFixture(16 << 20, 1 << 20);
-    private final HttpAdapter http = fixture.serve();
-    private final StubServer balancer = StubServer.withRule(this::forward);
     private final BackoffSkippingClock clock = new BackoffSkippingClock();
     private final RaftQueueClient client = WritePath.CALLER.connect(clock, balancer.address());
     private final RaftQueue<String> bulk = client.queue("bulk", PayloadCodec.string());
@@ -71,16 +67,14 @@ class ClientLanesTest {
     private final CompletableFuture<Void> largeArrived = new CompletableFuture<>();
     private final CompletableFuture<Void> largeMayPass = new CompletableFuture<>();
 
-    @AfterEach
-    void close() throws IOException {
-        largeMayPass.complete(null);
-        clock.close(client);
-        balancer.close();
-        fixture.close();
+    ClientLanesTest() {
+        super(new SingleNodeFixture(16 << 20, 1 << 20));
     }
 
-    private byte[] forward(int connection, byte[] request) throws IOException {
-        return StubServer.forward(http.address(), request);
+    @AfterEach
+    void close() {
+        largeMayPass.complete(null);
+        clock.close(client);
     }
 
     private void holdLargeRequests() {
@@ -109,6 +103,10 @@ class ClientLanesTest {
 
     private static <V> V onAnotherThread(Callable<V> call) throws Exception {
         return Threads.runOnNewThread(call).get(20, TimeUnit.SECONDS);
+    }
+
+    private void sendIndependently() throws Exception {
+        onAnotherThread(() -> client.queue("other", PayloadCodec.string()).send("independent"));
     }
 
     /** The thread submits the next lease of one worker, and then runs a handler of the other. */
@@ -158,8 +156,7 @@ class ClientLanesTest {
         var awaited = ConcurrentHashMap.<Long>newKeySet();
         balancer.rule = (connection, request) -> {
             connections.add(connection);
-            if (ClientRequest.decode(StubServer.bodyOf(request)).request() instanceof ClientRequest.GetOutcomes get
-                    && get.waitMillis() > 0) {
+            if (decode(request) instanceof ClientRequest.GetOutcomes get && get.waitMillis() > 0) {
                 get.lookups().forEach(lookup -> awaited.add(lookup.id()));
             }
             return forward(connection, request);
@@ -189,7 +186,7 @@ class ClientLanesTest {
         CompletableFuture<Long> sameThread = orders.sendAsync("same thread");
         CompletableFuture<Long> sameQueue = onAnotherThread(() -> bulk.sendAsync("same queue"));
         largeArrived.join();
-        onAnotherThread(() -> client.queue("other", PayloadCodec.string()).send("independent"));
+        sendIndependently();
 
         assertThat(stored("orders")).isEmpty();
         assertThat(stored("bulk")).isEmpty();
@@ -209,8 +206,7 @@ class ClientLanesTest {
             returned.join();
             for (int i = 0; i < 20; i++) {
                 clock.advance(TICK);
-                onAnotherThread(
-                        () -> client.queue("other", PayloadCodec.string()).send("independent"));
+                sendIndependently();
             }
             assertThat(fixture.node.queueStats("orders").acked()).isZero();
 
@@ -226,7 +222,7 @@ class ClientLanesTest {
     void ackThatIsRetriedAfterAnOverloadStillFollowsTheSend() throws Exception {
         balancer.rule = (connection, request) -> {
             // Holds the request that opens the lane's session, so that all calls stay queued.
-            if (new String(request, StandardCharsets.ISO_8859_1).contains("bulk")) {
+            if (contains(request, "bulk")) {
                 largeArrived.complete(null);
                 largeMayPass.join();
             }
@@ -256,7 +252,7 @@ class ClientLanesTest {
         var retry = await().until(
                         () -> backend.submit(ack, deadline, late -> {}), call -> !call.isCompletedExceptionally());
         for (int i = 0; i < 20; i++) {
-            onAnotherThread(() -> client.queue("other", PayloadCodec.string()).send("independent"));
+            sendIndependently();
         }
 
         assertThat(fixture.node.queueStats("orders").acked()).isZero();
@@ -496,7 +492,7 @@ class ClientLanesTest {
         orders.send("opens the session");
         List<Long> arrivals = Collections.synchronizedList(new ArrayList<>());
         balancer.rule = (connection, request) -> {
-            if (!new String(request, StandardCharsets.ISO_8859_1).contains("rate limited")) {
+            if (!contains(request, "rate limited")) {
                 return forward(connection, request);
             }
             arrivals.add(clock.nanoTime());

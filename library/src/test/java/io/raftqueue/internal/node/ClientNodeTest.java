@@ -4,27 +4,32 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftqueue.MembershipException;
+import io.raftqueue.QueueFullException;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.Tracing;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.model.spi.InternalNode;
+import io.raftqueue.internal.node.SingleNodeFixture.AccessMode;
 import java.io.OutputStream;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.jgroups.raft.RaftHandle;
-import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What the node of a client's queue answers to the calls that need a member, and how it is configured. */
-class ClientNodeTest {
+/** What the node of a client's queue answers to calls that need a member or exceed its limits, and how it is configured. */
+class ClientNodeTest extends SingleNodeTestBase {
     private static final Duration WAIT = Duration.ofMinutes(1);
 
-    @AutoClose
-    private final SingleNodeFixture fixture = new SingleNodeFixture(SingleNodeFixture.AccessMode.CLIENT);
-
     private final RaftNode node = fixture.queue().node();
+
+    ClientNodeTest() {
+        super(new SingleNodeFixture(AccessMode.CLIENT));
+    }
 
     @Test
     void administrationIsUnsupported() {
@@ -60,5 +65,19 @@ class ClientNodeTest {
         }
 
         assertThat(fixture.queue().peek().headers()).containsEntry("traceparent", "trace");
+    }
+
+    @Test
+    @Tag("slow")
+    void rejectionStatesTheLimitWhateverTheCallerKnowsOfTheQueues() {
+        IntStream.range(0, 10_000)
+                .mapToObj(
+                        i -> fixture.node.queue("q" + i, PayloadCodec.string()).sendAsync("a"))
+                .toList()
+                .forEach(CompletableFuture::join);
+
+        assertThatThrownBy(() -> queue.send("a"))
+                .isInstanceOf(QueueFullException.class)
+                .hasMessageContaining("the maximum is 10000 queues");
     }
 }

@@ -14,12 +14,10 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.internal.base.time.ManualClock;
-import io.raftqueue.internal.client.http.ServerAddresses;
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.StubServer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -53,8 +51,7 @@ class ClientTimingTest {
     }
 
     private RaftQueue<String> connect(Duration timeout, String... servers) {
-        client = new ConnectedClient(
-                ServerAddresses.parse(List.of(servers)).all(), null, () -> null, timeout, 100_000, 400_000, clock);
+        client = WritePath.LANE_THREAD.connect(clock, timeout, 100_000, servers);
         return client.queue("orders", PayloadCodec.string());
     }
 
@@ -155,7 +152,7 @@ class ClientTimingTest {
         var polls = new AtomicInteger();
         var others = new AtomicInteger();
         frozen.rule = (connection, request) -> {
-            if (new String(request, StandardCharsets.ISO_8859_1).contains(ClientBehindBalancerTest.AWAIT)) {
+            if (BalancerTestBase.contains(request, BalancerTestBase.AWAIT)) {
                 polls.incrementAndGet();
                 return StubServer.NO_RESPONSE;
             }

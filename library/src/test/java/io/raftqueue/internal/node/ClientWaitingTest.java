@@ -8,12 +8,10 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.Worker;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.internal.model.protocol.ClientRequest;
 import io.raftqueue.simulation.StubServer;
 import io.raftqueue.simulation.Threads;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -26,38 +24,30 @@ import org.junit.jupiter.api.Timeout;
 
 /** How a client waits for messages: the node leases into a waiting request, or only signals. */
 @Timeout(60)
-class ClientWaitingTest {
-    /** The end of the headers, the version, no cluster id, and the kind of request. */
-    private static final String APPLY = "\r\n\r\n\2\0\1";
-
+class ClientWaitingTest extends BalancerTestBase {
     private static final Duration LONG = Duration.ofHours(1);
 
-    private final SingleNodeFixture fixture = new SingleNodeFixture();
-    private final HttpAdapter http = fixture.serve();
-    private final StubServer balancer = StubServer.withRule(this::forward);
-    private final RaftQueueClient client =
-            RaftQueueClient.builder().to(balancer.address()).open();
+    private final RaftQueueClient client = Loopback.connect(balancer.address());
     private final RaftQueue<String> orders = client.queue("orders", PayloadCodec.string());
     private final AtomicInteger waits = new AtomicInteger();
     private final AtomicInteger writes = new AtomicInteger();
 
     @AfterEach
-    void close() throws IOException {
+    void close() {
         client.close();
-        balancer.close();
-        fixture.close();
     }
 
     private static boolean isWaitingLease(byte[] request) {
-        return ClientRequest.decode(StubServer.bodyOf(request)).request() instanceof ClientRequest.AwaitDemand poll
+        return decode(request) instanceof ClientRequest.AwaitDemand poll
                 && poll.added().stream().anyMatch(demand -> demand.lease() != null);
     }
 
     /** Like HAProxy by default, this does not tell the node when the client disconnects. */
-    private byte[] forward(int connection, byte[] request) throws IOException {
+    @Override
+    byte[] forward(int connection, byte[] request) throws IOException {
         waits.addAndGet(isWaitingLease(request) ? 1 : 0);
-        writes.addAndGet(new String(request, StandardCharsets.ISO_8859_1).contains(APPLY) ? 1 : 0);
-        return StubServer.forward(http.address(), request);
+        writes.addAndGet(contains(request, APPLY) ? 1 : 0);
+        return super.forward(connection, request);
     }
 
     /** A node confirms a wait with a read barrier shortly after it has begun, as it does a request for stats. */
@@ -171,8 +161,7 @@ class ClientWaitingTest {
     @Test
     @Tag("gate")
     void waitingForManyQueuesTakesFewThreads() {
-        try (RaftQueueClient direct =
-                RaftQueueClient.builder().to(http.address()).open()) {
+        try (RaftQueueClient direct = Loopback.connect(http.address())) {
             BlockingQueue<String> handled = new LinkedBlockingQueue<>();
             for (int i = 0; i < 990; i++) {
                 direct.queue("q" + i, PayloadCodec.string()).subscribe(1, delivery -> handled.add(delivery.payload()));

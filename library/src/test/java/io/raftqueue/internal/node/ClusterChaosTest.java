@@ -8,7 +8,6 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.RaftQueueException.Retry;
 import io.raftqueue.simulation.FifoChecker;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,19 +20,14 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Sends and takes on every node while nodes crash and restart. No message may be lost, duplicated or reordered. */
 @Tag("campaign")
-@Timeout(180)
-class ClusterChaosTest {
+class ClusterChaosTest extends ClusterTestBase<ClusterFixture> {
     private static final int ROUNDS = 6;
-
-    @TempDir
-    Path directory;
 
     private final FifoChecker checker = new FifoChecker();
     private final AtomicLong values = new AtomicLong();
@@ -53,47 +47,48 @@ class ClusterChaosTest {
     }
 
     private void clientsWorkWhile(BiConsumer<ClusterFixture, Integer> stopNode) throws Exception {
-        try (var cluster = ClusterFixture.started(directory, 3)) {
-            ExecutorService clients = Executors.newCachedThreadPool();
-            List<Future<?>> running = new ArrayList<>();
-            for (int node = 1; node <= 3; node++) {
-                int nodeNumber = node;
-                running.add(clients.submit(() -> sendOn(cluster, nodeNumber)));
-                running.add(clients.submit(() -> takeOn(cluster, nodeNumber)));
-            }
-            var random = new Random(4);
-            for (int round = 0; round < ROUNDS; round++) {
-                int leader = cluster.awaitLeader();
-                long before = acknowledged.get();
-                int victim = round % 2 == 0 ? leader : 1 + random.nextInt(3);
-                stopNode.accept(cluster, victim);
-                cluster.awaitLeader();
-                awaitProgress(before + 200);
-                cluster.start(victim);
-                awaitProgress(before + 400);
-            }
-            stopped.set(true);
-            for (Future<?> client : running) {
-                client.get(60, TimeUnit.SECONDS);
-            }
-            clients.shutdown();
-            drain(cluster.queue(cluster.awaitLeader()));
-            assertThat(checker.violations()).isEmpty();
-            assertThat(acknowledged.get()).isGreaterThan(400L * ROUNDS);
+        cluster = ClusterFixture.started(directory, 3);
+        ExecutorService clients = Executors.newCachedThreadPool();
+        List<Future<?>> running = new ArrayList<>();
+        for (int node = 1; node <= 3; node++) {
+            int nodeNumber = node;
+            running.add(clients.submit(() -> repeatOn(nodeNumber, this::sendAndPause)));
+            var waits = new Random(node);
+            running.add(clients.submit(() ->
+                    repeatOn(nodeNumber, queue -> take(queue, Duration.ofMillis(waits.nextInt(3) * 20L)))));
         }
+        var random = new Random(4);
+        for (int round = 0; round < ROUNDS; round++) {
+            int leader = cluster.awaitLeader();
+            long before = acknowledged.get();
+            int victim = round % 2 == 0 ? leader : 1 + random.nextInt(3);
+            stopNode.accept(cluster, victim);
+            cluster.awaitLeader();
+            awaitProgress(before + 200);
+            cluster.start(victim);
+            awaitProgress(before + 400);
+        }
+        stopped.set(true);
+        for (Future<?> client : running) {
+            client.get(60, TimeUnit.SECONDS);
+        }
+        clients.shutdown();
+        drain(cluster.queue(cluster.awaitLeader()));
+        assertThat(checker.violations()).isEmpty();
+        assertThat(acknowledged.get()).isGreaterThan(400L * ROUNDS);
     }
 
     private void awaitProgress(long sends) {
         await().until(() -> acknowledged.get() >= sends);
     }
 
-    private void sendOn(ClusterFixture cluster, int node) {
+    /** Repeats the call until the test stops, and resumes after each restart of the node. */
+    private void repeatOn(int node, Consumer<RaftQueue<String>> call) {
         while (!stopped.get()) {
             RaftQueue<String> queue = cluster.awaitQueue(node);
             try {
                 while (!stopped.get()) {
-                    send(queue);
-                    LockSupport.parkNanos(500_000);
+                    call.accept(queue);
                 }
             } catch (ClosedException killed) {
                 assertThat(killed.retry()).isEqualTo(Retry.NOT_APPLIED);
@@ -101,7 +96,7 @@ class ClusterChaosTest {
         }
     }
 
-    private void send(RaftQueue<String> queue) {
+    private void sendAndPause(RaftQueue<String> queue) {
         long value = values.incrementAndGet();
         long start = System.nanoTime();
         try {
@@ -121,20 +116,7 @@ class ClusterChaosTest {
                 throw e;
             }
         }
-    }
-
-    private void takeOn(ClusterFixture cluster, int node) {
-        var random = new Random(node);
-        while (!stopped.get()) {
-            RaftQueue<String> queue = cluster.awaitQueue(node);
-            try {
-                while (!stopped.get()) {
-                    take(queue, Duration.ofMillis(random.nextInt(3) * 20L));
-                }
-            } catch (ClosedException killed) {
-                assertThat(killed.retry()).isEqualTo(Retry.NOT_APPLIED);
-            }
-        }
+        LockSupport.parkNanos(500_000);
     }
 
     private void take(RaftQueue<String> queue, Duration wait) {

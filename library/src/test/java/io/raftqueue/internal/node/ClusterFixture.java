@@ -215,6 +215,15 @@ public class ClusterFixture implements AutoCloseable {
         crashing.crash();
     }
 
+    /** Stops the running nodes gracefully, in the order of their numbers. */
+    public void stopAll() {
+        running.keySet().forEach(this::stop);
+    }
+
+    public void killAll() {
+        running.keySet().forEach(this::kill);
+    }
+
     /** Waits for a leader that a majority of the running nodes recognize, and returns its number. */
     public int awaitLeader() {
         return await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(10)).until(this::leader, leader -> leader > 0);

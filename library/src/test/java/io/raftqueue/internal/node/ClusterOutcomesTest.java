@@ -44,11 +44,9 @@ class ClusterOutcomesTest {
             queue.changeSettings(Map.of("keepOutcomes", "1h"));
             long id = queue.send("job");
             await().until(() -> recordedLimits(cluster, follower) == 3);
-            HttpAdapter first = serve(cluster.node(leader));
-            try (HttpAdapter second = serve(cluster.node(follower));
-                    RaftQueueClient client = RaftQueueClient.builder()
-                            .to(first.address(), second.address())
-                            .open()) {
+            HttpAdapter first = Loopback.serve(cluster.node(leader));
+            try (HttpAdapter second = Loopback.serve(cluster.node(follower));
+                    RaftQueueClient client = Loopback.connect(first.address(), second.address())) {
                 RaftQueue<String> remote = client.queue(queue.name(), PayloadCodec.string());
                 List<CompletableFuture<MessageOutcome>> waits =
                         List.of(remote.outcomeAsync(id, LONG), queue.outcomeAsync(id, LONG));
@@ -116,10 +114,6 @@ class ClusterOutcomesTest {
                 .outcomeBudget()
                 .limits()
                 .size();
-    }
-
-    private static HttpAdapter serve(RaftNode node) {
-        return HttpAdapter.builder(node).address("localhost:0").start();
     }
 
     @Test

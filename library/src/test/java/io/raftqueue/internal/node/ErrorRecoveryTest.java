@@ -14,7 +14,6 @@ import io.raftqueue.Worker;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.internal.base.time.Clock;
-import io.raftqueue.internal.client.http.ServerAddresses;
 import io.raftqueue.simulation.Proxies;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -35,20 +34,13 @@ import org.junit.jupiter.api.Test;
 @Tag("gate")
 class ErrorRecoveryTest {
     private final RaftNode server = RaftNode.temporary();
-    private final HttpAdapter http =
-            HttpAdapter.builder(server).address("localhost:0").start();
+    private final HttpAdapter http = Loopback.serve(server);
 
     /** The reading of the clock that takes this to 0 fails. */
     private final AtomicInteger untilError = new AtomicInteger();
 
-    private final ConnectedClient client = new ConnectedClient(
-            ServerAddresses.parse(List.of(http.address())).all(),
-            null,
-            () -> null,
-            ofSeconds(20),
-            1_000,
-            4_000,
-            failingClock());
+    private final ConnectedClient client =
+            WritePath.LANE_THREAD.connect(failingClock(), ofSeconds(20), 1_000, http.address());
     private final RaftQueue<String> queue = client.queue("orders", PayloadCodec.string());
     private final Set<String> handled = ConcurrentHashMap.newKeySet();
 

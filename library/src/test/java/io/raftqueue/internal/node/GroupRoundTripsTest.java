@@ -5,13 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.SendOptions;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.DeliveryCommand;
 import io.raftqueue.internal.model.protocol.ClientRequest;
 import io.raftqueue.simulation.FaultProxy;
-import io.raftqueue.simulation.StubServer;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
@@ -19,23 +16,18 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 /** Tests the requests of a distant worker whose groups deliver one message at a time. */
-class GroupRoundTripsTest {
+class GroupRoundTripsTest extends BalancerTestBase {
     @Test
-    void acksAndTheNextLeaseShareARequest() throws IOException, InterruptedException {
+    void acksAndTheNextLeaseShareARequest() throws InterruptedException {
         var shared = new CountDownLatch(20);
-        try (var fixture = new SingleNodeFixture();
-                HttpAdapter http =
-                        HttpAdapter.builder(fixture.node).address("localhost:0").start();
-                StubServer observer = StubServer.withRule((connection, request) -> {
-                    if (isAckAndLease(
-                            ClientRequest.decode(StubServer.bodyOf(request)).request())) {
-                        shared.countDown();
-                    }
-                    return StubServer.forward(http.address(), request);
-                });
-                FaultProxy link = new FaultProxy(observer.address()).delay(Duration.ofMillis(10));
-                RaftQueueClient client =
-                        RaftQueueClient.builder().to(link.address()).open()) {
+        balancer.rule = (connection, request) -> {
+            if (isAckAndLease(decode(request))) {
+                shared.countDown();
+            }
+            return forward(connection, request);
+        };
+        try (FaultProxy link = new FaultProxy(balancer.address()).delay(Duration.ofMillis(10));
+                RaftQueueClient client = Loopback.connect(link.address())) {
             for (int i = 0; i < 1_000; i++) {
                 fixture.queue().send("m", SendOptions.none().group("g" + i % 4));
             }

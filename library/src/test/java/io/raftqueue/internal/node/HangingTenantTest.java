@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
-import io.raftqueue.RaftQueueClient;
 import io.raftqueue.SendOptions;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
@@ -41,10 +40,8 @@ class HangingTenantTest {
     void theOtherTenantKeepsAHandler(int concurrency, int quickBefore, boolean remote, int goodTenants)
             throws Exception {
         try (RaftNode node = RaftNode.temporary();
-                HttpAdapter http =
-                        HttpAdapter.builder(node).address("127.0.0.1:0").start();
-                var client =
-                        RaftQueueClient.builder().to(http.address().toString()).open()) {
+                HttpAdapter http = Loopback.serve(node);
+                var client = Loopback.connect(http.address())) {
             RaftQueue<String> queue = (remote ? client : node).queue("jobs", PayloadCodec.string());
             SendOptions bad = SendOptions.none().tenant("bad");
             queue.sendAll(Collections.nCopies(quickBefore + 1, "quick"), each -> bad);

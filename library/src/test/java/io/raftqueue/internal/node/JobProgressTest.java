@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.Delivery;
-import io.raftqueue.RaftQueue;
 import io.raftqueue.SettingKey;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.internal.base.time.ManualClock;
@@ -13,7 +12,6 @@ import io.raftqueue.internal.model.command.CommandCodec;
 import io.raftqueue.internal.node.SingleNodeFixture.AccessMode;
 import java.time.Duration;
 import java.util.concurrent.Semaphore;
-import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -21,17 +19,16 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Progress during an upgrade, and at {@code maxRun}. */
 @Timeout(60)
-class JobProgressTest {
-    private final ManualClock clock = new ManualClock();
+class JobProgressTest extends SingleNodeTestBase {
+    private final ManualClock clock = (ManualClock) fixture.owner().backend.clock();
 
-    @AutoClose
-    private final SingleNodeFixture fixture = new SingleNodeFixture(AccessMode.MEMBER, clock, 1 << 20, 1_000);
-
-    private final RaftQueue<String> queue = fixture.queue();
+    JobProgressTest() {
+        super(new SingleNodeFixture(AccessMode.MEMBER, new ManualClock(), 1 << 20, 1_000));
+    }
 
     @Test
     void progressThatAnOlderMemberCannotStoreIsLoggedAndWrittenAfterItsUpgrade() throws Exception {
-        fixture.replica.formatLevel(CommandCodec.LEVEL_9);
+        replica.formatLevel(CommandCodec.LEVEL_9);
         long id = queue.send("export");
         Delivery<String> job = queue.lease();
 
@@ -39,7 +36,7 @@ class JobProgressTest {
             job.progress(1);
             assertThat(log.drain()).singleElement().asString().contains("WARN", "has progress (0.6.0)");
         }
-        fixture.replica.formatLevel(CommandCodec.LEVEL);
+        replica.formatLevel(CommandCodec.LEVEL);
         clock.advance(Duration.ofSeconds(1));
 
         await().untilAsserted(

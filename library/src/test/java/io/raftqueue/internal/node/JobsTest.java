@@ -33,28 +33,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.ArgumentsSource;
 
 /** Priorities, names, times, delivery limits, backoffs and sends to several queues, through the Java API. */
 @Timeout(180)
-@ParameterizedClass
-@ArgumentsSource(AccessModes.class)
-class JobsTest {
-    private static final Duration LONG = Duration.ofHours(1);
+class JobsTest extends AccessModesTestBase {
     private static final SendOptions REMINDER = SendOptions.none().name("reminder-17");
 
-    @AutoClose
-    private final SingleNodeFixture fixture;
-
-    private final RaftQueue<String> queue;
-
     JobsTest(SingleNodeFixture.AccessMode mode) {
-        fixture = new SingleNodeFixture(mode, 1 << 20, 10_000);
-        queue = fixture.queue();
+        super(mode, 1 << 20, 10_000);
     }
 
     private static SendOptions priority(int value) {
@@ -182,9 +170,9 @@ class JobsTest {
         queue.send("past", SendOptions.none().at(Instant.MIN));
 
         assertThat(queue.poll()).isEqualTo("past");
-        fixture.replica.advanceTime(LONG.minusMinutes(5));
+        replica.advanceTime(LONG.minusMinutes(5));
         assertThat(queue.poll()).isNull();
-        fixture.replica.advanceTime(Duration.ofMinutes(5));
+        replica.advanceTime(Duration.ofMinutes(5));
         assertThat(queue.poll()).isEqualTo("later");
     }
 
@@ -279,7 +267,7 @@ class JobsTest {
         CompletableFuture<Delivery<String>> next = queue.leaseAsync(LONG);
         assertThat(queue.poll()).isNull();
 
-        fixture.replica.advanceTime(LONG);
+        replica.advanceTime(LONG);
 
         assertThat(next.get(60, TimeUnit.SECONDS).payload()).isEqualTo("b");
     }
@@ -320,7 +308,7 @@ class JobsTest {
         queue.subscribe(WorkerOptions.of(1).backoff(backoff), delivery -> {
             throw new IllegalStateException(delivery.payload());
         });
-        await().until(() -> fixture.node.queueStats("orders").delayed() == 2);
+        await().until(() -> stats().delayed() == 2);
 
         MessageStatus<String> status = queue.find(own);
         assertThat(status.error()).isEqualTo("java.lang.IllegalStateException: a");
@@ -347,7 +335,6 @@ class JobsTest {
             assertThat(settings.deadLetterQueue()).isEqualTo("dead");
             return settings.deadLetterQueue(null);
         });
-        assertThat(fixture.node.queueStats("orders").settings().deadLetterQueue())
-                .isNull();
+        assertThat(stats().settings().deadLetterQueue()).isNull();
     }
 }

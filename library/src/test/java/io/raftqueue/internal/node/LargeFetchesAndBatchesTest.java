@@ -41,10 +41,6 @@ class LargeFetchesAndBatchesTest {
                 .start();
     }
 
-    private static HttpAdapter serve(RaftQueue<String> queue) {
-        return HttpAdapter.builder(queue.node()).address("localhost:0").start();
-    }
-
     private static RaftQueueClient connect(HttpAdapter http) {
         return RaftQueueClient.builder().to(http.address()).timeout(PATIENCE).open();
     }
@@ -86,7 +82,7 @@ class LargeFetchesAndBatchesTest {
     @Test
     void serverReleasesTheExcessOfALeaseBeforeItResponds() throws Exception {
         try (RaftQueue<String> owner = restartedWithLargeHeaders();
-                HttpAdapter http = serve(owner);
+                HttpAdapter http = Loopback.serve(owner.node());
                 RaftQueueClient client = connect(http)) {
             for (int i = 0; i < QUEUES; i++) {
                 assertExcessIsBack(client.queue("jobs" + i, PayloadCodec.string()));
@@ -158,7 +154,7 @@ class LargeFetchesAndBatchesTest {
 
         public static void main(String[] arguments) {
             try (RaftQueue<String> owner = open(Path.of(arguments[0]));
-                    HttpAdapter http = serve(owner);
+                    HttpAdapter http = Loopback.serve(owner.node());
                     RaftQueueClient client = connect(http)) {
                 assertThat(client.queue("jobs", PayloadCodec.string()).sendAll(Collections.nCopies(45, PAYLOAD)))
                         .hasSize(45);

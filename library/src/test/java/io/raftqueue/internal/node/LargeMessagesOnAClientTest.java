@@ -46,7 +46,7 @@ class LargeMessagesOnAClientTest {
         public static void main(String[] arguments) throws IOException, InterruptedException {
             var handled = new CountDownLatch(2 * QUEUES);
             String address = Files.readString(Path.of(arguments[0], "address"));
-            try (RaftQueueClient client = RaftQueueClient.builder().to(address).open()) {
+            try (RaftQueueClient client = Loopback.connect(address)) {
                 for (int i = 0; i < QUEUES; i++) {
                     client.queue("q" + i, PayloadCodec.bytes()).subscribe(1, delivery -> {
                         Thread.sleep(delivery.payload().length / 2_000);
@@ -98,8 +98,8 @@ class LargeMessagesOnAClientTest {
         RaftQueue<String> orders = fixture.queue("orders-" + name, PayloadCodec.string());
         Collections.nCopies(12, LARGE).forEach(fixture.queue("scans-" + name, PayloadCodec.bytes())::send);
         List<Long> nanos = new CopyOnWriteArrayList<>();
-        try (RaftQueueClient client = RaftQueueClient.builder().to(address).open();
-                RaftQueueClient other = RaftQueueClient.builder().to(address).open()) {
+        try (RaftQueueClient client = Loopback.connect(address);
+                RaftQueueClient other = Loopback.connect(address)) {
             (shared ? client : other)
                     .queue("scans-" + name, PayloadCodec.bytes())
                     .subscribe(1, scan -> {});

@@ -1,10 +1,8 @@
 package io.raftqueue.internal.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.Delivery;
-import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -17,8 +15,6 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 @Timeout(60)
 class LateCancelTest extends SingleNodeTestBase {
-    private static final Duration LONG = Duration.ofHours(1);
-
     enum Moment {
         WAITING,
         IN_FLIGHT,
@@ -40,9 +36,7 @@ class LateCancelTest extends SingleNodeTestBase {
             queue.send("order");
         } else {
             queue.send("order");
-            replica.hold();
-            CompletableFuture<Delivery<String>> lease = queue.leaseAsync(LONG);
-            await().until(() -> replica.heldCommands() == 1);
+            CompletableFuture<Delivery<String>> lease = inFlight(() -> queue.leaseAsync(LONG));
             if (moment == Moment.COMPLETED) {
                 replica.release();
                 lease.join();

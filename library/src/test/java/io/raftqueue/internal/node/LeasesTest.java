@@ -36,31 +36,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
-import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.ArgumentsSource;
 
 /** A worker leases a message for a limited time. Unless it acks the message, the message is redelivered. */
 @Timeout(180)
-@ParameterizedClass
-@ArgumentsSource(AccessModes.class)
-class LeasesTest {
-    private static final Duration LONG = Duration.ofHours(1);
-
-    private final AccessMode mode;
-
-    @AutoClose
-    private final SingleNodeFixture fixture;
-
-    private final RaftQueue<String> queue;
-
+class LeasesTest extends AccessModesTestBase {
     LeasesTest(AccessMode mode) {
-        this.mode = mode;
-        fixture = new SingleNodeFixture(mode, 10_000, 1_000);
-        queue = fixture.queue();
+        super(mode, 10_000, 1_000);
     }
 
     @Test
@@ -75,9 +59,9 @@ class LeasesTest {
             delivery.ack();
             delivery.ack(); // idempotent, because the response may have been lost
         }
-        fixture.replica.advanceTime(LONG);
+        replica.advanceTime(LONG);
         assertThat(queue.poll()).isNull();
-        assertThat(fixture.node.queueStats("orders").acked()).isEqualTo(1);
+        assertThat(stats().acked()).isEqualTo(1);
     }
 
     @Test
@@ -85,9 +69,9 @@ class LeasesTest {
         queue.send("patience");
         Delivery<String> dead = queue.lease();
         CompletableFuture<Deliveries<String>> next = queue.leaseAsync(1, LONG);
-        fixture.replica.advanceTime(Duration.ofSeconds(29));
+        replica.advanceTime(Duration.ofSeconds(29));
         assertThat(next).isNotDone();
-        fixture.replica.advanceTime(Duration.ofSeconds(2));
+        replica.advanceTime(Duration.ofSeconds(2));
         Delivery<String> again = next.get(60, TimeUnit.SECONDS).all().get(0);
         assertThat(again.deliveryCount()).isEqualTo(2);
         assertThatThrownBy(dead::ack)
@@ -103,7 +87,7 @@ class LeasesTest {
         queue.configure(settings -> settings.timeToLive(Duration.ofSeconds(1)).keepExpired(true));
         queue.sendAll(Collections.nCopies(many, ""));
         while (queue.deadLetters().size() < many) {
-            fixture.replica.advanceTime(Duration.ofSeconds(2));
+            replica.advanceTime(Duration.ofSeconds(2));
         }
         queue.configure(settings -> settings.timeToLive(Duration.ZERO));
         assertThat(queue.deadLetters().requeueFirst(12_000)).isEqualTo(12_000);
@@ -120,7 +104,7 @@ class LeasesTest {
         queue.configure(settings -> settings.timeToLive(Duration.ofSeconds(1)).keepExpired(true));
         queue.sendAll(Collections.nCopies(21_000, ""));
         while (queue.deadLetters().size() < 21_000) {
-            fixture.replica.advanceTime(Duration.ofSeconds(2));
+            replica.advanceTime(Duration.ofSeconds(2));
         }
         queue.configure(settings -> settings.timeToLive(Duration.ZERO));
         // A client retries until its timeout.
@@ -132,16 +116,16 @@ class LeasesTest {
 
     /** Asserts that the call fails when the leader is lost after its first command. */
     private void assertFailsPartway(ThrowingCallable call, String expectedPrefix) {
-        fixture.replica.holdResponses();
+        replica.holdResponses();
         var result = CompletableFuture.supplyAsync(() -> catchThrowable(call));
-        await().until(() -> fixture.replica.heldResponses() == 1);
-        fixture.replica.leaderless(true);
-        fixture.replica.releaseResponses();
+        await().until(() -> replica.heldResponses() == 1);
+        replica.leaderless(true);
+        replica.releaseResponses();
         assertThat(result.join())
                 .isInstanceOf(OutcomeUnknownException.class)
                 .hasMessageStartingWith(expectedPrefix)
                 .hasMessageContaining("no leader");
-        fixture.replica.leaderless(false);
+        replica.leaderless(false);
     }
 
     @Test
@@ -166,10 +150,8 @@ class LeasesTest {
         queue.send("a");
         queue.lease(1, Duration.ZERO).close();
         assertWaits(first);
-        try (Worker worker = queue.subscribe(1, delivery -> {
-            throw new IllegalStateException("no such customer");
-        })) {
-            await().until(() -> fixture.node.queueStats("orders").delayed() == 1);
+        try (Worker worker = queue.subscribe(1, FAILING)) {
+            await().until(() -> stats().delayed() == 1);
             assertWaits(max);
             assertThat(worker.running()).isLessThanOrEqualTo(1);
         }
@@ -181,7 +163,7 @@ class LeasesTest {
                 queue.inspect(Set.of(MessageState.DELAYED), 0, 1).get(0);
         assertThat(Duration.between(Instant.now(), waiting.until()))
                 .isBetween(max.multipliedBy(3).dividedBy(4).minusSeconds(60), max);
-        fixture.replica.advanceTime(max);
+        replica.advanceTime(max);
     }
 
     @Test
@@ -204,7 +186,7 @@ class LeasesTest {
         assertThat(queue.poll()).isEqualTo("poison");
         assertThat(queue.delete(2)).as("a leased message cannot be deleted").isFalse();
 
-        fixture.replica.advanceTime(LONG);
+        replica.advanceTime(LONG);
         queue.send("time passes with it");
         assertThat(queue.deadLetters().browse(1).get(0).error()).contains("lease expired");
     }
@@ -216,7 +198,7 @@ class LeasesTest {
         queue.send("b");
         queue.lease().nack("no such customer");
         queue.lease().reject("no such product");
-        fixture.replica.advanceTime(LONG);
+        replica.advanceTime(LONG);
         assertThat(queue.deadLetters().browse(9))
                 .extracting(MessageStatus::reason, MessageStatus::error)
                 .containsExactly(
@@ -230,7 +212,7 @@ class LeasesTest {
         CompletableFuture<Delivery<String>> next = queue.leaseAsync(LONG);
         queue.send("a");
         next.get(60, TimeUnit.SECONDS).ack();
-        assertThat(fixture.node.queueStats("orders").acked()).isEqualTo(1);
+        assertThat(stats().acked()).isEqualTo(1);
     }
 
     @Test
@@ -239,7 +221,7 @@ class LeasesTest {
         Deliveries<String> leased = queue.lease(3, Duration.ZERO);
         List<String> receipts = leased.all().stream().map(Delivery::receipt).toList();
         leased.all().get(1).ack();
-        fixture.replica.advanceTime(LONG);
+        replica.advanceTime(LONG);
         Delivery<String> again = queue.lease();
         assertThat(again.payload()).isEqualTo("a");
 
@@ -262,16 +244,16 @@ class LeasesTest {
                 .map(Delivery::receipt)
                 .toList();
 
-        fixture.replica.simulateRestart();
+        replica.simulateRestart();
         assertThat(queue.settleAsync(receipts.subList(0, 1), Settlement.ack()).join())
                 .isEmpty();
-        fixture.replica.simulateRestart();
+        replica.simulateRestart();
         assertThat(queue.ackAsync(receipts.get(1), sends -> sends.send(queue, "c"))
                         .join())
                 .hasSize(1);
-        assertThat(fixture.node.queueStats("orders").acked()).isEqualTo(2);
+        assertThat(stats().acked()).isEqualTo(2);
 
-        fixture.replica.simulateRestart();
+        replica.simulateRestart();
         assertThat(queue.settleAsync(List.of("made-up"), Settlement.ack()))
                 .failsWithin(Duration.ofSeconds(5))
                 .withThrowableThat()
@@ -281,13 +263,11 @@ class LeasesTest {
     @Test
     void cancelledLeaseIsReleased() {
         queue.send("a");
-        fixture.replica.hold();
-        CompletableFuture<Deliveries<String>> impatient = queue.leaseAsync(1, LONG);
-        await().until(() -> fixture.replica.heldCommands() == 1);
+        CompletableFuture<Deliveries<String>> impatient = inFlight(() -> queue.leaseAsync(1, LONG));
         impatient.cancel(false);
-        fixture.replica.release();
-        await().until(() -> fixture.replica.heldCommands() == 0); // the depth is also 1 before the lease
-        await().until(() -> fixture.node.queueStats("orders").depth() == 1);
+        replica.release();
+        await().until(() -> replica.heldCommands() == 0); // the depth is also 1 before the lease
+        await().until(() -> stats().depth() == 1);
         assertThat(queue.poll()).isEqualTo("a");
     }
 
@@ -350,7 +330,7 @@ class LeasesTest {
                     .isInstanceOf(KeyReusedException.class);
         }
         assertThat(mails.browse(9)).hasSize(1);
-        assertThat(fixture.node.queueStats("orders").acked()).isEqualTo(1);
+        assertThat(stats().acked()).isEqualTo(1);
     }
 
     @Test
@@ -361,7 +341,7 @@ class LeasesTest {
                 .ack(sends -> sends.send(mails, "reminder", SendOptions.none().delay(Duration.ofMinutes(2)))
                         .send(mails, "offer", SendOptions.none().timeToLive(Duration.ofMinutes(1))));
         assertThat(mails.browse(9)).extracting(message -> message.payload()).containsExactly("offer");
-        fixture.replica.advanceTime(Duration.ofMinutes(2));
+        replica.advanceTime(Duration.ofMinutes(2));
         assertThat(mails.poll()).isEqualTo("reminder");
         assertThat(mails.poll()).isNull();
     }
@@ -399,12 +379,12 @@ class LeasesTest {
         mode.assumeDirect("a retry that is under way at the deadline makes the outcome unknown");
         queue.sendAll(List.of("a", "b"));
         try (Deliveries<String> batch = queue.withTimeout(Duration.ofSeconds(2)).lease(10, Duration.ZERO)) {
-            fixture.replica.leaderless(true);
+            replica.leaderless(true);
             assertThatThrownBy(batch::ackAll).isInstanceOf(NoLeaderException.class);
-            fixture.replica.leaderless(false);
+            replica.leaderless(false);
             assertThat(batch.ackAll()).isEmpty();
         }
-        fixture.replica.advanceTime(LONG);
+        replica.advanceTime(LONG);
         assertThat(queue.poll()).as("it was acknowledged").isNull();
     }
 
@@ -460,8 +440,8 @@ class LeasesTest {
     @Test
     void subMillisecondTtlExpires() {
         queue.send("a", SendOptions.none().timeToLive(Duration.ofNanos(1)));
-        fixture.replica.advanceTime(LONG);
-        assertThat(fixture.node.queueStats("orders").expired()).isEqualTo(1);
+        replica.advanceTime(LONG);
+        assertThat(stats().expired()).isEqualTo(1);
         assertThat(queue.poll()).isNull();
     }
 
@@ -493,7 +473,7 @@ class LeasesTest {
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("expire");
         queue.send("b", never.timeToLive(LONG.plusSeconds(1)));
-        fixture.replica.advanceTime(LONG);
+        replica.advanceTime(LONG);
         assertThat(queue.poll()).isEqualTo("b");
     }
 
@@ -509,6 +489,6 @@ class LeasesTest {
         queue.configure(now -> now.delay(Duration.ZERO).timeToLive(LONG));
         assertThatThrownBy(() -> queue.send("c", SendOptions.none().delay(LONG)))
                 .hasMessageContaining("would expire after");
-        assertThat(fixture.replica.queueStats("orders").sent()).isEqualTo(1);
+        assertThat(replica.queueStats("orders").sent()).isEqualTo(1);
     }
 }

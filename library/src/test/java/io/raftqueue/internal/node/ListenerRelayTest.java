@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.raftqueue.NodeListener;
 import io.raftqueue.internal.base.time.Clock;
 import io.raftqueue.internal.base.time.ManualClock;
+import io.raftqueue.simulation.Threads;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -15,23 +16,27 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests the dispatch of events from the engine's threads to listener threads. */
 class ListenerRelayTest {
+    private final CountDownLatch release = new CountDownLatch(1);
+    private final CompletableFuture<Void> notified = new CompletableFuture<>();
+    private ListenerRelay relay;
+
+    @AfterEach
+    void close() {
+        release.countDown();
+        relay.close();
+    }
 
     @Test
     void listenersAreIsolated() throws Exception {
-        var release = new CountDownLatch(1);
-        var notified = new CompletableFuture<Void>();
         NodeListener blocking = new NodeListener() {
             @Override
             public void queuesChanged() {
-                try {
-                    release.await();
-                } catch (InterruptedException e) {
-                    Thread.currentThread().interrupt();
-                }
+                Threads.waitFor(release);
             }
         };
         NodeListener throwing = new NodeListener() {
@@ -46,31 +51,20 @@ class ListenerRelayTest {
                 notified.complete(null);
             }
         };
-        var relay = new ListenerRelay(List.of(blocking, throwing, good), Thread::new, Clock.SYSTEM, cause -> {});
-        try {
-            relay.queuesChanged();
-            notified.get(60, TimeUnit.SECONDS);
-        } finally {
-            release.countDown();
-            relay.close();
-        }
+        relay = new ListenerRelay(List.of(blocking, throwing, good), Thread::new, Clock.SYSTEM, cause -> {});
+        relay.queuesChanged();
+        notified.get(60, TimeUnit.SECONDS);
     }
 
     /** Programs may create and delete hundreds of queues a second. */
     @Test
     void queuesChangedIsCoalesced() throws Exception {
-        var release = new CountDownLatch(1);
         var changes = new AtomicInteger();
         var full = new CopyOnWriteArrayList<String>();
-        var notified = new CompletableFuture<Void>();
         NodeListener slow = new NodeListener() {
             @Override
             public void leaderChanged(@Nullable String leaderId, long term) {
-                try {
-                    release.await();
-                } catch (InterruptedException e) {
-                    Thread.currentThread().interrupt();
-                }
+                Threads.waitFor(release);
             }
 
             @Override
@@ -88,25 +82,20 @@ class ListenerRelayTest {
                 notified.complete(null);
             }
         };
-        var relay = new ListenerRelay(List.of(slow), Thread::new, Clock.SYSTEM, cause -> {});
-        try {
-            relay.leaderChanged("node01", 7);
-            for (int i = 0; i < 1_000; i++) {
-                relay.queuesChanged();
-            }
-            relay.queueFull("orders");
-            relay.queueFull("mails");
-            relay.diskTrouble("the last event");
-            release.countDown();
-            notified.get(60, TimeUnit.SECONDS);
-            assertThat(changes).hasValue(1);
-            assertThat(full).containsExactly("orders", "mails");
+        relay = new ListenerRelay(List.of(slow), Thread::new, Clock.SYSTEM, cause -> {});
+        relay.leaderChanged("node01", 7);
+        for (int i = 0; i < 1_000; i++) {
             relay.queuesChanged();
-            await().until(() -> changes.get() == 2);
-        } finally {
-            release.countDown();
-            relay.close();
         }
+        relay.queueFull("orders");
+        relay.queueFull("mails");
+        relay.diskTrouble("the last event");
+        release.countDown();
+        notified.get(60, TimeUnit.SECONDS);
+        assertThat(changes).hasValue(1);
+        assertThat(full).containsExactly("orders", "mails");
+        relay.queuesChanged();
+        await().until(() -> changes.get() == 2);
     }
 
     @Test
@@ -119,34 +108,30 @@ class ListenerRelayTest {
                 events.add(queue);
             }
         };
-        var relay = new ListenerRelay(List.of(listener), Thread::new, clock, cause -> {});
-        try {
-            relay.queueFull("orders");
-            assertThat(events.poll(60, TimeUnit.SECONDS)).isEqualTo("orders");
-            clock.advance(Duration.ofMillis(999));
-            relay.queueFull("orders");
-            relay.queueFull("mails");
-            assertThat(events.poll(60, TimeUnit.SECONDS)).isEqualTo("mails");
-            clock.advance(Duration.ofMillis(1));
-            relay.queueFull("orders");
-            assertThat(events.poll(60, TimeUnit.SECONDS)).isEqualTo("orders");
-        } finally {
-            relay.close();
-        }
+        relay = new ListenerRelay(List.of(listener), Thread::new, clock, cause -> {});
+        relay.queueFull("orders");
+        assertThat(events.poll(60, TimeUnit.SECONDS)).isEqualTo("orders");
+        clock.advance(Duration.ofMillis(999));
+        relay.queueFull("orders");
+        relay.queueFull("mails");
+        assertThat(events.poll(60, TimeUnit.SECONDS)).isEqualTo("mails");
+        clock.advance(Duration.ofMillis(1));
+        relay.queueFull("orders");
+        assertThat(events.poll(60, TimeUnit.SECONDS)).isEqualTo("orders");
     }
 
     /** A failure to create one would occur on the Raft thread and stop the node. */
     @Test
     void dispatchCreatesNoThread() throws Exception {
-        var notified = new CompletableFuture<Long>();
+        var newTerm = new CompletableFuture<Long>();
         NodeListener listener = new NodeListener() {
             @Override
             public void leaderChanged(@Nullable String leaderId, long term) {
-                notified.complete(term);
+                newTerm.complete(term);
             }
         };
         var threads = new AtomicInteger();
-        var relay = new ListenerRelay(
+        relay = new ListenerRelay(
                 List.of(listener),
                 task -> {
                     threads.incrementAndGet();
@@ -156,13 +141,9 @@ class ListenerRelayTest {
                 },
                 Clock.SYSTEM,
                 cause -> {});
-        try {
-            int before = threads.get();
-            relay.leaderChanged("node01", 7);
-            assertThat(notified.get(60, TimeUnit.SECONDS)).isEqualTo(7);
-            assertThat(threads).hasValue(before);
-        } finally {
-            relay.close();
-        }
+        int before = threads.get();
+        relay.leaderChanged("node01", 7);
+        assertThat(newTerm.get(60, TimeUnit.SECONDS)).isEqualTo(7);
+        assertThat(threads).hasValue(before);
     }
 }

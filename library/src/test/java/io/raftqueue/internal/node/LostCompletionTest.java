@@ -6,9 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.raftqueue.ClosedException;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.RaftNode;
-import io.raftqueue.RaftQueueClient;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.internal.base.heap.HeapBudget;
 import io.raftqueue.internal.model.backend.CallFuture;
 import io.raftqueue.internal.model.backend.OpenCall;
@@ -82,8 +80,8 @@ class LostCompletionTest {
     @Test
     void callerFailsIfTheClientIsClosedInsteadOfRecovered() {
         try (RaftNode node = RaftNode.temporary();
-                var http = HttpAdapter.builder(node).address("localhost:0").start();
-                var client = RaftQueueClient.builder().to(http.address()).open()) {
+                var http = Loopback.serve(node);
+                var client = Loopback.connect(http.address())) {
             closeAfterError(client.queue("orders", PayloadCodec.string()).node(), client::close);
         }
     }

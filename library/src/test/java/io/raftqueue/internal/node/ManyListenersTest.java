@@ -80,7 +80,7 @@ class ManyListenersTest {
             }
             return StubServer.forward(address, bytes);
         }));
-        return resources.add(RaftQueueClient.builder().to(proxy.address()).open());
+        return resources.add(Loopback.connect(proxy.address()));
     }
 
     private static RaftQueue<String> queue(QueueProvider provider, int number) {
@@ -217,9 +217,8 @@ class ManyListenersTest {
         RaftNode node = newCluster();
         HttpAdapter first = serve(node, "localhost:0");
         FaultProxy link = resources.add(new FaultProxy(first.address()));
-        listen(resources.add(RaftQueueClient.builder()
-                .to(link.address(), serve(node, "localhost:0").address())
-                .open()));
+        listen(resources.add(
+                Loopback.connect(link.address(), serve(node, "localhost:0").address())));
         awaitListeners(node);
 
         link.freeze();
@@ -237,8 +236,7 @@ class ManyListenersTest {
         RaftNode replacement = newCluster();
         FaultProxy link = resources.add(new FaultProxy(serve(old, "localhost:0").address()));
         String newAddress = serve(replacement, "localhost:0").address();
-        RaftQueueClient client =
-                resources.add(RaftQueueClient.builder().to(link.address()).open());
+        RaftQueueClient client = resources.add(Loopback.connect(link.address()));
         listen(client);
         assertFirstDeliveries(old, QUEUES - 1);
         awaitListeners(old);

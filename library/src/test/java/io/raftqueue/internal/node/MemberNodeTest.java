@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -18,6 +19,7 @@ import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.Role;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.internal.base.heap.ConnectionUsage;
 import io.raftqueue.internal.base.heap.HeapBudget;
 import io.raftqueue.internal.base.time.ManualClock;
@@ -32,7 +34,11 @@ import io.raftqueue.internal.model.command.TenantStats;
 import io.raftqueue.internal.model.protocol.ClientRequest;
 import io.raftqueue.internal.model.protocol.Demand;
 import io.raftqueue.internal.model.spi.NodeLoad;
+import io.raftqueue.internal.model.spi.VoterStatus;
+import io.raftqueue.jmx.NodeBeans;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -40,6 +46,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import javax.management.ObjectName;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -55,6 +62,7 @@ class MemberNodeTest {
     private final HeapBudget heap = new HeapBudget(64 << 20);
     private final List<String> transfers = new CopyOnWriteArrayList<>();
     private final List<Duration> timeouts = new CopyOnWriteArrayList<>();
+    private volatile VoterStatus voterStatus = VoterStatus.NONE;
     private InMemoryReplica replica;
     private Supplier<WorkerActivity> workers;
 
@@ -79,6 +87,11 @@ class MemberNodeTest {
             @Override
             public void reportWorkers(Supplier<WorkerActivity> activity) {
                 workers = activity;
+            }
+
+            @Override
+            public VoterStatus voterStatus() {
+                return voterStatus;
             }
 
             @Override
@@ -301,5 +314,27 @@ class MemberNodeTest {
         mayFinish.complete(null);
 
         assertThat(activity.holdsLeases()).isTrue();
+    }
+
+    @Test
+    void membershipProblemsAreInTheOverviewAndActiveProblemsButNotInJmxAlerts() throws Exception {
+        var problem = new VoterStatus.Problem("two-clusters", "There are two", "Stop one.");
+        voterStatus = new VoterStatus(3, List.of(), List.of(), List.of(problem));
+        try (HttpAdapter http = Loopback.serve(node);
+                var overview = URI.create("http://" + http.address() + "/overview")
+                        .toURL()
+                        .openStream()) {
+            assertThat(new String(overview.readAllBytes(), UTF_8))
+                    .contains("two-clusters", "There are two", "Stop one.");
+
+            node.whenClosed(NodeBeans.register(node)::close);
+            var server = ManagementFactory.getPlatformMBeanServer();
+            assertThat(server.queryNames(new ObjectName("io.raftqueue:type=Node,*"), null))
+                    .isNotEmpty()
+                    .allSatisfy(name -> assertThat((String) server.getAttribute(name, "Alerts"))
+                            .doesNotContain("There are two"))
+                    .anySatisfy(name -> assertThat((String) server.getAttribute(name, "ActiveProblems"))
+                            .contains("There are two. Stop one."));
+        }
     }
 }

@@ -45,7 +45,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -55,13 +54,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** User code may throw, block, or pass invalid values. That must not lose messages or affect other callers. */
 @Timeout(60)
 @Tag("gate")
-class MisbehavingUserCodeTest {
+class MisbehavingUserCodeTest extends SingleNodeTestBase {
     private static final Duration ENDLESS = Duration.ofSeconds(Long.MAX_VALUE);
 
-    @AutoClose
-    private final SingleNodeFixture fixture = new SingleNodeFixture();
-
-    private final RaftQueue<String> queue = fixture.queue();
     private final Set<String> handled = ConcurrentHashMap.newKeySet();
 
     /** An exception whose {@code getMessage()} throws. */
@@ -103,30 +98,30 @@ class MisbehavingUserCodeTest {
     @Test
     void outOfMemoryAffectsOnlyInFlightMessages() {
         queue.sendAll(List.of("m1", "m2", "m3", "m4"));
-        fixture.replica.readError = new OutOfMemoryError("Java heap space");
+        replica.readError = new OutOfMemoryError("Java heap space");
         for (int i = 0; i < 2; i++) {
             assertThatThrownBy(queue::poll).isInstanceOf(OutcomeUnknownException.class);
         }
-        fixture.replica.readError = null;
+        replica.readError = null;
         assertThat(queue.poll()).isEqualTo("m3");
     }
 
     @Test
     void waiterIsServedAfterSubmitError() throws Exception {
         CompletableFuture<String> waits = queue.pollAsync(Duration.ofHours(1));
-        fixture.replica.failingCommand.set(Command.Take.class);
+        replica.failingCommand.set(Command.Take.class);
         queue.send("a");
         assertThat(waits.get(10, TimeUnit.SECONDS)).isEqualTo("a");
-        assertThat(fixture.replica.failingCommand).hasValue(null);
+        assertThat(replica.failingCommand).hasValue(null);
     }
 
     @Test
     void putBackIsRetriedAfterSubmitError() throws Exception {
         queue.send("a");
         TakenMessages<String> taken = queue.pollAsync(1, Duration.ZERO).get(10, TimeUnit.SECONDS);
-        fixture.replica.failingCommand.set(Command.PutBack.class);
+        replica.failingCommand.set(Command.PutBack.class);
         taken.putBack().get(10, TimeUnit.SECONDS);
-        assertThat(fixture.replica.failingCommand).hasValue(null);
+        assertThat(replica.failingCommand).hasValue(null);
         assertThat(queue.poll()).isEqualTo("a");
     }
 
@@ -173,7 +168,7 @@ class MisbehavingUserCodeTest {
 
     @Test
     void aNodeThatCannotBeStartedLeavesNoThread() {
-        var options = fixture.replica.options().withListeners(List.of(new NodeListener() {}));
+        var options = replica.options().withListeners(List.of(new NodeListener() {}));
         Set<Thread> before = Thread.getAllStackTraces().keySet();
         assertThatThrownBy(() -> MemberNode.start(
                         options,
@@ -259,24 +254,24 @@ class MisbehavingUserCodeTest {
                 return now.maxMessages(limit);
             });
         }
-        assertThat(threads).doesNotContain(fixture.replica.thread);
+        assertThat(threads).doesNotContain(replica.thread);
         queue.send("a");
         queue.configure(now -> now.maxMessages(queue.size() + 1));
-        assertThat(fixture.node.queueStats("orders").settings().maxMessages()).isEqualTo(2);
+        assertThat(stats().settings().maxMessages()).isEqualTo(2);
     }
 
     /** Waiting for members to report their format level must not block the node's timer. */
     @Test
     void aChangeOfSettingsThatWaitsNeverRunsOnTheTimer() {
         Set<String> threads = ConcurrentHashMap.newKeySet();
-        fixture.replica.formatLevelUnknown();
+        replica.formatLevelUnknown();
         var change = fixture.node.configureQueue("orders", now -> {
             threads.add(Thread.currentThread().getName());
 
             return now.lease(Duration.ofSeconds(5));
         });
         await().during(Duration.ofMillis(200)).until(() -> !threads.isEmpty());
-        fixture.replica.formatLevel(CommandCodec.LEVEL_5);
+        replica.formatLevel(CommandCodec.LEVEL_5);
         change.join();
         assertThat(threads).noneMatch(name -> name.contains("timer"));
     }
@@ -290,9 +285,7 @@ class MisbehavingUserCodeTest {
                 assertThatThrownBy(() -> delivery.nack(invalid)).isInstanceOf(IllegalArgumentException.class);
                 assertThatThrownBy(() -> delivery.extend(invalid)).isInstanceOf(IllegalArgumentException.class);
             }
-            assertThat(fixture.node.queueStats("orders").leased())
-                    .as("closing released the lease")
-                    .isZero();
+            assertThat(stats().leased()).as("closing released the lease").isZero();
         }
     }
 
@@ -314,18 +307,16 @@ class MisbehavingUserCodeTest {
 
     @Test
     void awaitReadyIsInterruptible() throws Exception {
-        fixture.replica.leaderless(true);
+        replica.leaderless(true);
         var interrupted = new AtomicBoolean();
-        var waiting = new Thread(() -> {
+        Thread waiting = Threads.startDaemon(() -> {
             try {
-                queue.awaitReady(Duration.ofHours(1));
+                queue.awaitReady(LONG);
             } catch (InterruptedException e) {
                 interrupted.set(true);
             }
         });
-        waiting.setDaemon(true);
-        waiting.start();
-        await().until(() -> fixture.replica.barriers.get() > 1);
+        await().until(() -> replica.barriers.get() > 1);
         waiting.interrupt();
         waiting.join(10_000);
         assertThat(interrupted).isTrue();
@@ -352,7 +343,7 @@ class MisbehavingUserCodeTest {
         proceed.countDown();
         assertThat(closing.get(30, TimeUnit.SECONDS)).as("still interrupted").isTrue();
         assertThat(handled).containsExactly("a");
-        assertThat(fixture.node.queueStats("orders").acked()).isEqualTo(1);
+        assertThat(stats().acked()).isEqualTo(1);
     }
 
     @Test
@@ -360,7 +351,7 @@ class MisbehavingUserCodeTest {
         queue.sendAll(List.of("a", "b"));
         TakenMessages<String> early = queue.pollAsync(1, Duration.ZERO).join();
         TakenMessages<String> late = queue.pollAsync(1, Duration.ZERO).join();
-        fixture.replica.leaderless(true);
+        replica.leaderless(true);
         var tried = early.putBack(); // retries until the node is closed
         fixture.close();
         for (var back : List.of(tried, late.putBack())) {
@@ -373,14 +364,13 @@ class MisbehavingUserCodeTest {
      */
     @Test
     void sharedFailureDoesNotAccumulateSuppressed() {
-        fixture.replica.hold();
-        var sent = queue.sendAllAsync(
-                IntStream.range(0, 100).mapToObj(i -> "m" + i).toList());
-        fixture.replica.leaderless(true);
+        replica.hold();
+        var sent = queue.sendAllAsync(messages(100));
+        replica.leaderless(true);
         List<FutureTask<String>> callers = IntStream.range(0, 100)
                 .mapToObj(i -> Threads.runOnNewThread(() -> queue.poll(Duration.ofSeconds(3))))
                 .toList();
-        fixture.replica.release();
+        replica.release();
         sent.join();
         for (FutureTask<String> caller : callers) {
             assertThatThrownBy(() -> caller.get(30, TimeUnit.SECONDS))
@@ -394,13 +384,13 @@ class MisbehavingUserCodeTest {
         queue.sendAll(Collections.nCopies(10_000, ""));
         assertThat(queue.inspect(Set.of(MessageState.READY), 0, Integer.MAX_VALUE))
                 .hasSize(10_000);
-        assertThat(fixture.replica.maxLookupLimit).hasValueLessThanOrEqualTo(BrowseIterator.PAGE_SIZE);
+        assertThat(replica.maxLookupLimit).hasValueLessThanOrEqualTo(BrowseIterator.PAGE_SIZE);
     }
 
     @Test
     void settingsChangeFailsWhenTheNodeCloses() throws Exception {
         var invoked = new CountDownLatch(1);
-        fixture.replica.formatLevel(1);
+        replica.formatLevel(1);
         var change = fixture.node.configureQueue("orders", now -> {
             invoked.countDown();
             return now.lease(Duration.ofSeconds(5));
@@ -437,12 +427,12 @@ class MisbehavingUserCodeTest {
      * on a completed future the callback would run inline and deadlock this thread.
      */
     private List<CompletableFuture<Void>> sendsWithCallbacksThatWait(CountDownLatch latch) {
-        fixture.replica.hold();
+        replica.hold();
         List<CompletableFuture<Void>> waiting = IntStream.range(
                         0, 4 * Runtime.getRuntime().availableProcessors())
                 .mapToObj(i -> queue.sendAsync("m" + i).thenRun(() -> Threads.waitFor(latch)))
                 .toList();
-        fixture.replica.release();
+        replica.release();
         return waiting;
     }
 

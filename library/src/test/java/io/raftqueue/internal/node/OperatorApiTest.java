@@ -11,7 +11,6 @@ import io.raftqueue.Message;
 import io.raftqueue.MessageState;
 import io.raftqueue.MessageStatus;
 import io.raftqueue.MessageTooLargeException;
-import io.raftqueue.RaftQueue;
 import io.raftqueue.SendOptions;
 import io.raftqueue.StaleDeliveryException;
 import io.raftqueue.Worker;
@@ -24,25 +23,14 @@ import java.time.Instant;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
-import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.ArgumentsSource;
 
 /** An operator finds out why a queue does not drain, and repairs single messages. */
 @Timeout(180)
-@ParameterizedClass
-@ArgumentsSource(AccessModes.class)
-class OperatorApiTest {
-    @AutoClose
-    private final SingleNodeFixture fixture;
-
-    private final RaftQueue<String> queue;
-
+class OperatorApiTest extends AccessModesTestBase {
     OperatorApiTest(AccessMode mode) {
-        fixture = new SingleNodeFixture(mode, 10_000, 1_000);
-        queue = fixture.queue();
+        super(mode, 10_000, 1_000);
     }
 
     private MessageStatus<String> status(long id) {
@@ -105,9 +93,9 @@ class OperatorApiTest {
         var finish = new CountDownLatch(1);
         try (Worker worker = queue.subscribe(WorkerOptions.of(2).name("shipping"), delivery -> finish.await())) {
             try {
-                await().until(() -> fixture.node.queueStats("orders").leased() == 1);
+                await().until(() -> stats().leased() == 1);
                 queue.send("b");
-                await().until(() -> fixture.node.queueStats("orders").leased() == 2);
+                await().until(() -> stats().leased() == 2);
                 assertThat(queue.consumers())
                         .extracting(ConsumerStatus::name, ConsumerStatus::leased, ConsumerStatus::firstId)
                         .containsExactly(tuple("shipping", 2, 1L));
@@ -120,7 +108,7 @@ class OperatorApiTest {
 
     @Test
     void leasesWorkWithoutNamesDuringARollingUpgrade() throws Exception {
-        fixture.replica.formatLevel(CommandCodec.LEVEL_6);
+        replica.formatLevel(CommandCodec.LEVEL_6);
         long id = queue.send("a");
 
         assertThat(queue.lease().id()).isEqualTo(id);

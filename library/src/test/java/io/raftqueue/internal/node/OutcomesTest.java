@@ -22,33 +22,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.ArgumentsSource;
 
 /** Results, lookups and waits through the Java API. */
 @Timeout(180)
-@ParameterizedClass
-@ArgumentsSource(AccessModes.class)
-class OutcomesTest {
-    private static final Duration LONG = Duration.ofHours(1);
+class OutcomesTest extends AccessModesTestBase {
     private static final int MAX_BYTES = 200_000;
 
     record Export(String url, int rows) {}
 
-    private final SingleNodeFixture.AccessMode mode;
-
-    @AutoClose
-    private final SingleNodeFixture fixture;
-
-    private final RaftQueue<String> queue;
-
     OutcomesTest(SingleNodeFixture.AccessMode mode) {
-        this.mode = mode;
-        fixture = new SingleNodeFixture(mode, 1 << 20, MAX_BYTES);
-        queue = fixture.queue();
+        super(mode, 1 << 20, MAX_BYTES);
         queue.changeSettings(Map.of("keepOutcomes", "1h"));
     }
 
@@ -66,7 +51,7 @@ class OutcomesTest {
     }
 
     private void awaitWatched(int messages) {
-        await().pollInterval(Duration.ofMillis(5)).until(() -> fixture.replica.watchedMessages.get() == messages);
+        await().pollInterval(Duration.ofMillis(5)).until(() -> replica.watchedMessages.get() == messages);
     }
 
     @Test
@@ -133,7 +118,7 @@ class OutcomesTest {
     @Test
     void manyCallersShareFewRequests() {
         List<CompletableFuture<MessageOutcome>> waits = waitFor(send(1_200));
-        assertThat(fixture.replica.outcomeWaits.get())
+        assertThat(replica.outcomeWaits.get())
                 .isLessThanOrEqualTo(mode == SingleNodeFixture.AccessMode.MEMBER ? 1_200 : 6);
         queue.pipelined().subscribe(1, job -> job.setResult(Integer.valueOf(job.payload())));
 
@@ -197,7 +182,7 @@ class OutcomesTest {
 
     @Test
     void olderClusterRefusesTheSettingByNameAndAcceptsAcks() throws InterruptedException {
-        fixture.replica.formatLevel(CommandCodec.LEVEL_8);
+        replica.formatLevel(CommandCodec.LEVEL_8);
         RaftQueue<String> old = fixture.queue("old", PayloadCodec.string());
         long id = old.send("job");
         Delivery<String> job = old.lease();

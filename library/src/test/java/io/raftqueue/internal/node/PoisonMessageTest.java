@@ -8,7 +8,6 @@ import io.raftqueue.Handler;
 import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
-import io.raftqueue.RaftQueueClient;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.PayloadCodec;
@@ -39,8 +38,7 @@ class PoisonMessageTest {
         private WorkerProcess() {}
 
         public static void main(String[] arguments) throws InterruptedException {
-            RaftQueue<String> queue =
-                    RaftQueueClient.builder().to(arguments[0]).open().queue("jobs", PayloadCodec.string());
+            RaftQueue<String> queue = Loopback.connect(arguments[0]).queue("jobs", PayloadCodec.string());
             int batchSize = Integer.parseInt(arguments[1]);
             Handler<String> handler = delivery -> {
                 if (delivery.payload().equals("poison")) {
@@ -63,7 +61,7 @@ class PoisonMessageTest {
         private TwoQueuesProcess() {}
 
         public static void main(String[] arguments) throws InterruptedException {
-            var client = RaftQueueClient.builder().to(arguments[0]).open();
+            var client = Loopback.connect(arguments[0]);
             client.queue("reports", PayloadCodec.string()).subscribe(16, delivery -> Thread.sleep(4_000));
             client.queue("jobs", PayloadCodec.string())
                     .subscribe(64, delivery -> {
@@ -85,15 +83,13 @@ class PoisonMessageTest {
     @CsvSource({"1, 1", "1, 100", "3, 1", "3, 100"})
     void itBecomesTheOnlyDeadLetter(int workers, int batchSize) throws Exception {
         try (TestCluster cluster = TestCluster.start(1);
-                HttpAdapter http = HttpAdapter.builder(cluster.node(1))
-                        .address("127.0.0.1:0")
-                        .start()) {
+                HttpAdapter http = Loopback.serve(cluster.node(1))) {
             RaftQueue<String> queue = cluster.node(1).queue("jobs", PayloadCodec.string());
             queue.configure(settings -> settings.lease(Duration.ofSeconds(5)).maxDeliveries(4));
             queue.sendAll(IntStream.range(0, MESSAGES)
                     .mapToObj(i -> i == 4_110 ? "poison" : "job-" + i)
                     .toList());
-            List<String> command = command(WorkerProcess.class, http.address().toString(), Integer.toString(batchSize));
+            List<String> command = command(WorkerProcess.class, http.address(), Integer.toString(batchSize));
 
             await().atMost(Duration.ofMinutes(4)).pollInSameThread().until(() -> {
                 supervise(workers, command);
@@ -115,9 +111,7 @@ class PoisonMessageTest {
     @Test
     void itSparesALongJobOfAQueueThatAllowsFewerDeliveries() throws Exception {
         try (TestCluster cluster = TestCluster.start(1);
-                HttpAdapter http = HttpAdapter.builder(cluster.node(1))
-                        .address("127.0.0.1:0")
-                        .start()) {
+                HttpAdapter http = Loopback.serve(cluster.node(1))) {
             RaftNode node = cluster.node(1);
             RaftQueue<String> jobs = node.queue("jobs", PayloadCodec.string());
             RaftQueue<String> reports = node.queue("reports", PayloadCodec.string());
@@ -125,8 +119,7 @@ class PoisonMessageTest {
             reports.configure(settings -> settings.lease(Duration.ofSeconds(2)).maxDeliveries(4));
             jobs.send("poison");
             reports.send("healthy");
-            List<String> command =
-                    command(TwoQueuesProcess.class, http.address().toString());
+            List<String> command = command(TwoQueuesProcess.class, http.address());
 
             await().atMost(Duration.ofMinutes(4)).pollInSameThread().until(() -> {
                 supervise(1, command);

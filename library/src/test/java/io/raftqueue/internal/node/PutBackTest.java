@@ -35,29 +35,24 @@ import org.junit.jupiter.api.Timeout;
  * A taken message is either delivered or returned to its original position. It is never buffered for a later caller.
  */
 @Timeout(180)
-class PutBackTest {
-    private static final Duration LONG = Duration.ofHours(1);
-
+class PutBackTest extends SingleNodeTestBase {
     /** {@link CallbackThreads} gradually adds up to 256 threads, so some of this many blocking handlers never start. */
     private static final int MORE_THAN_THREADS = 300 + Runtime.getRuntime().availableProcessors();
 
-    private final SingleNodeFixture fixture = new SingleNodeFixture(10_000);
-    private final InMemoryReplica replica = fixture.replica;
-    private final RaftQueue<String> queue = fixture.queue();
     private final CountDownLatch handlersProceed = new CountDownLatch(1);
 
+    PutBackTest() {
+        super(new SingleNodeFixture(10_000));
+    }
+
     @AfterEach
-    void close() {
+    void releaseHandlers() {
         handlersProceed.countDown();
-        fixture.close();
     }
 
     /** Starts a take and cancels it while it is in flight. */
     private void takeAndCancel() {
-        replica.hold();
-        CompletableFuture<String> impatient = queue.pollAsync(LONG);
-        await().until(() -> replica.heldCommands() == 1);
-        impatient.cancel(false);
+        inFlight(this::longPoll).cancel(false);
     }
 
     /**
@@ -80,10 +75,6 @@ class PutBackTest {
 
     private List<String> waiting() {
         return queue.browse(1_000).stream().map(Message::payload).toList();
-    }
-
-    private static List<String> messages(int count) {
-        return IntStream.range(0, count).mapToObj(i -> "m" + i).toList();
     }
 
     @Test
@@ -200,7 +191,7 @@ class PutBackTest {
         assertThat(replica.queueStats("orders").taken()).isBetween(1L, 10L);
         replica.release();
         await().until(() -> replica.bodiesRead.size() >= 20);
-        assertThat(fixture.node.queueStats("orders").inFlight())
+        assertThat(stats().inFlight())
                 .as("messages whose handlers have not started")
                 .isLessThanOrEqualTo(10);
         handlersProceed.countDown();
@@ -346,9 +337,7 @@ class PutBackTest {
     @Test
     void aSecondCloseWaitsForTheFirst() throws Exception {
         queue.send("a");
-        replica.hold();
-        CompletableFuture<String> caller = queue.pollAsync();
-        await().until(() -> replica.heldCommands() == 1);
+        CompletableFuture<String> caller = inFlight(queue::pollAsync);
         FutureTask<Void> first = closeOnNewThread(fixture);
         await().until(() -> !first.isDone() && rejectsCalls());
         FutureTask<Void> second = closeOnNewThread(fixture);

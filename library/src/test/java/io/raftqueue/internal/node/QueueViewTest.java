@@ -7,7 +7,6 @@ import static org.awaitility.Awaitility.await;
 import io.raftqueue.ClosedException;
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.QueueSettings;
-import io.raftqueue.RaftQueue;
 import io.raftqueue.internal.node.SingleNodeFixture.AccessMode;
 import io.raftqueue.simulation.Threads;
 import java.util.ArrayList;
@@ -20,26 +19,15 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.ArgumentsSource;
 
 /** The table in {@link QueueView}'s Javadoc, row by row. */
-@ParameterizedClass
-@ArgumentsSource(AccessModes.class)
-class QueueViewTest {
-    private final AccessMode mode;
-
-    @AutoClose
-    private final SingleNodeFixture fixture;
-
+class QueueViewTest extends AccessModesTestBase {
     private final BlockingQueue<String> view;
 
     QueueViewTest(AccessMode mode) {
-        this.mode = mode;
-        fixture = new SingleNodeFixture(mode);
-        view = fixture.queue().asBlockingQueue();
+        super(mode);
+        view = queue.asBlockingQueue();
     }
 
     private void limit(long messages) {
@@ -90,7 +78,7 @@ class QueueViewTest {
         try (var leased = fixture.queue().lease()) {
             assertThat(view.remainingCapacity()).isZero();
             assertThat(view.offer("b", 100, TimeUnit.MILLISECONDS)).isFalse();
-            assertThat(fixture.node.queueStats("orders").refused()).isZero();
+            assertThat(stats().refused()).isZero();
             leased.ack();
         }
         assertThat(view.offer("b", 1, TimeUnit.SECONDS)).isTrue();
@@ -108,13 +96,13 @@ class QueueViewTest {
     @Test
     void putsRunConcurrentlyWhenThereIsCapacity() throws Exception {
         mode.assumeMember("a client has one request in flight at a time");
-        fixture.replica.hold();
+        replica.hold();
         List<FutureTask<Boolean>> putting = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
             putting.add(putOnNewThread("a"));
         }
-        await().until(() -> fixture.replica.heldCommands() == 3);
-        fixture.replica.release();
+        await().until(() -> replica.heldCommands() == 3);
+        replica.release();
         for (FutureTask<Boolean> put : putting) {
             assertThat(put.get(60, TimeUnit.SECONDS)).isTrue();
         }
@@ -130,14 +118,14 @@ class QueueViewTest {
             putting.add(putOnNewThread("y".repeat(60)));
         }
         assertThat(view.offer("y".repeat(60), 200, TimeUnit.MILLISECONDS)).isFalse();
-        assertThat(fixture.node.queueStats("orders").refused()).isZero();
+        assertThat(stats().refused()).isZero();
         for (int taken = 0; taken < 5; taken++) {
             assertThat(view.take()).hasSize(60);
         }
         for (FutureTask<Boolean> put : putting) {
             assertThat(put.get(60, TimeUnit.SECONDS)).isTrue();
         }
-        assertThat(fixture.node.queueStats("orders").refused()).isZero();
+        assertThat(stats().refused()).isZero();
     }
 
     @Test
@@ -152,7 +140,7 @@ class QueueViewTest {
 
     @Test
     void offerWithoutALeaderHonorsItsTimeout() {
-        fixture.replica.leaderless(true);
+        replica.leaderless(true);
         assertThatThrownBy(() -> view.offer("a", 20, TimeUnit.MILLISECONDS))
                 .isInstanceOf(NoLeaderException.class)
                 .hasMessageContaining("within 20ms");
@@ -199,7 +187,7 @@ class QueueViewTest {
 
     @Test
     void draining() {
-        List<String> all = IntStream.range(0, 2_500).mapToObj(i -> "m" + i).toList();
+        List<String> all = messages(2_500);
         fixture.queue().sendAll(all.subList(0, 700));
         fixture.queue().sendAll(all.subList(700, 1_400));
         fixture.queue().sendAll(all.subList(1_400, 1_900));
@@ -240,9 +228,7 @@ class QueueViewTest {
 
     @Test
     void iteratorSkipsRemovedMessages() {
-        for (int i = 0; i < 200; i++) {
-            view.add("m" + i);
-        }
+        messages(200).forEach(view::add);
         Iterator<String> messages = view.iterator();
         assertThat(messages.next()).isEqualTo("m0");
         view.clear();
@@ -271,10 +257,8 @@ class QueueViewTest {
     @Test
     void offerToClosedQueueFails() {
         limit(1);
-        RaftQueue<String> queue = fixture.queue();
-        BlockingQueue<String> full = queue.asBlockingQueue();
-        full.add("a");
+        view.add("a");
         queue.close();
-        assertThatThrownBy(() -> full.offer("a", 0, TimeUnit.SECONDS)).isInstanceOf(ClosedException.class);
+        assertThatThrownBy(() -> view.offer("a", 0, TimeUnit.SECONDS)).isInstanceOf(ClosedException.class);
     }
 }

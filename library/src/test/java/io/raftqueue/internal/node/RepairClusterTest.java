@@ -9,10 +9,8 @@ import io.raftqueue.Message;
 import io.raftqueue.OverloadedException;
 import io.raftqueue.QueueProvider;
 import io.raftqueue.RaftQueue;
-import io.raftqueue.RaftQueueClient;
 import io.raftqueue.Subscription;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.internal.engine.log.LogInspector;
 import io.raftqueue.internal.model.spi.RepairFigures;
 import io.raftqueue.simulation.TestFiles;
@@ -157,10 +155,8 @@ class RepairClusterTest {
         sealSegment();
         int damaged = stopAndDamageFollower();
         cluster.start(damaged);
-        try (var http = HttpAdapter.builder(cluster.node(damaged))
-                        .address("127.0.0.1:0")
-                        .start();
-                var remote = RaftQueueClient.builder().to(http.address()).open()) {
+        try (var http = Loopback.serve(cluster.node(damaged));
+                var remote = Loopback.connect(http.address())) {
             RaftQueue<String> orders = client ? remote.queue("orders", PayloadCodec.string()) : cluster.queue(damaged);
             List<String> received = new ArrayList<>();
             while (received.size() < ORDERS.size()) {
@@ -217,10 +213,8 @@ class RepairClusterTest {
         await().atMost(TIMEOUT).until(() -> figure(1, RepairFigures.MISSING_BODIES) == 2);
         cluster.node(1).awaitReady(TIMEOUT);
 
-        try (var http = HttpAdapter.builder(cluster.node(1))
-                        .address("127.0.0.1:0")
-                        .start();
-                var client = RaftQueueClient.builder().to(http.address()).open()) {
+        try (var http = Loopback.serve(cluster.node(1));
+                var client = Loopback.connect(http.address())) {
             for (QueueProvider provider : List.of(cluster.node(1), client)) {
                 assertIsRepairing(
                         () -> provider.queue("orders", PayloadCodec.string()).peek());

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import static io.raftqueue.internal.node.BalancerTestBase.decode;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -72,7 +73,7 @@ class RepeatingProxyTest {
     }
 
     private byte[] forward(int connection, byte[] request) throws IOException {
-        if (older && ClientRequest.decode(StubServer.bodyOf(request)).request() instanceof ClientRequest.Resolve) {
+        if (older && decode(request) instanceof ClientRequest.Resolve) {
             return StubServer.proxyResponse(400);
         }
         return StubServer.forward(http.address(), request);
@@ -81,13 +82,12 @@ class RepeatingProxyTest {
     /** An older cluster gets questions as commands for the same position, to which the rule does not apply. */
     private void onCommands(StubServer.Rule rule) {
         Set<List<Long>> seen = ConcurrentHashMap.newKeySet();
-        proxy.rule = (connection, request) ->
-                ClientRequest.decode(StubServer.bodyOf(request)).request() instanceof ClientRequest.Apply apply
-                                && (!older
-                                        || seen.add(List.of(
-                                                apply.session(), apply.batch().serial(), (long) apply.firstPosition())))
-                        ? rule.respond(connection, request)
-                        : forward(connection, request);
+        proxy.rule = (connection, request) -> decode(request) instanceof ClientRequest.Apply apply
+                        && (!older
+                                || seen.add(
+                                        List.of(apply.session(), apply.batch().serial(), (long) apply.firstPosition())))
+                ? rule.respond(connection, request)
+                : forward(connection, request);
     }
 
     private void onSecondCopy(StubServer.Rule rule) {
@@ -281,7 +281,7 @@ class RepeatingProxyTest {
         queue.configure(settings -> settings.lease(Duration.ofHours(1)));
         queue.purge();
         proxy.rule = (connection, request) -> {
-            if (!(ClientRequest.decode(StubServer.bodyOf(request)).request() instanceof ClientRequest.AwaitDemand)) {
+            if (!(decode(request) instanceof ClientRequest.AwaitDemand)) {
                 return forward(connection, request);
             }
             proxy.rule = this::forward;
@@ -297,9 +297,7 @@ class RepeatingProxyTest {
     void pollOfAnEmptyQueueNeedsTheRoleHoweverLateALongPollIsRejected() {
         queue.purge();
         proxy.rule = (connection, request) ->
-                ClientRequest.decode(StubServer.bodyOf(request)).request().waitMillis() > 0
-                        ? StubServer.proxyResponse(502)
-                        : forward(connection, request);
+                decode(request).waitMillis() > 0 ? StubServer.proxyResponse(502) : forward(connection, request);
 
         try (var reader =
                 RaftQueueClient.builder().to(proxy.address()).token(browseToken).open()) {

@@ -39,7 +39,7 @@ final class ReplaceableCluster implements AutoCloseable {
                         }
                     },
                     1 << 20);
-            http = HttpAdapter.builder(node).address("localhost:0").start();
+            http = Loopback.serve(node);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.onFailure;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -35,35 +36,14 @@ import java.util.ServiceConfigurationError;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.stream.IntStream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.ArgumentsSource;
 
 /** Tests the queue's methods and the threads on which they complete. */
-@ParameterizedClass
-@ArgumentsSource(AccessModes.class)
-class ReplicatedQueueTest {
-    private final List<String> full = new CopyOnWriteArrayList<>();
-    private final AccessMode mode;
-
-    @AutoClose
-    private final SingleNodeFixture fixture;
-
-    private final RaftQueue<String> queue;
-
+class ReplicatedQueueTest extends AccessModesTestBase {
     ReplicatedQueueTest(AccessMode mode) {
-        this.mode = mode;
-        fixture = new SingleNodeFixture(mode, new NodeListener() {
-            @Override
-            public void queueFull(String queue) {
-                full.add(queue);
-            }
-        });
-        queue = fixture.queue();
+        super(mode);
     }
 
     @Test
@@ -107,8 +87,7 @@ class ReplicatedQueueTest {
 
     @Test
     void asynchronousSendsOfOneCallerKeepTheirOrder() {
-        List<CompletableFuture<Long>> sends =
-                IntStream.range(0, 500).mapToObj(i -> queue.sendAsync("m" + i)).toList();
+        var sends = messages(500).stream().map(queue::sendAsync).toList();
         List<Long> ids = sends.stream().map(CompletableFuture::join).toList();
         assertThat(ids).isSorted().doesNotHaveDuplicates();
         for (int i = 0; i < 500; i++) {
@@ -127,7 +106,7 @@ class ReplicatedQueueTest {
             }));
         }
         chains.forEach(CompletableFuture::join);
-        assertThat(threads).doesNotContain(fixture.replica.thread);
+        assertThat(threads).doesNotContain(replica.thread);
     }
 
     @Test
@@ -192,23 +171,23 @@ class ReplicatedQueueTest {
     @Test
     void twoLimitsSetAtOnceBothHold() {
         fixture.node.configureQueue("orders", new QueueSettings(7, 7)).join();
-        fixture.replica.hold();
+        replica.hold();
         var messages = fixture.node.configureQueue("orders", now -> now.maxMessages(5));
         var bytes = fixture.node.configureQueue("orders", now -> now.maxBytes(100));
-        fixture.replica.release();
+        replica.release();
         messages.join();
         bytes.join();
-        assertThat(fixture.node.queueStats("orders").settings()).isEqualTo(new QueueSettings(5, 100));
+        assertThat(stats().settings()).isEqualTo(new QueueSettings(5, 100));
     }
 
     /** Each change is valid against the settings that its caller saw. */
     @Test
     void oneOfTwoConflictingChangesIsRejected() {
         fixture.node.configureQueue("orders", new QueueSettings(7, 7)).join();
-        fixture.replica.hold();
+        replica.hold();
         var delay = fixture.node.configureQueue("orders", now -> now.delay(Duration.ofSeconds(5)));
         var ttl = fixture.node.configureQueue("orders", now -> now.timeToLive(Duration.ofSeconds(3)));
-        fixture.replica.release();
+        replica.release();
         await().until(() -> delay.isDone() && ttl.isDone());
         assertThat(delay.isCompletedExceptionally()).isNotEqualTo(ttl.isCompletedExceptionally());
         assertThatThrownBy((delay.isCompletedExceptionally() ? delay : ttl)::join)
@@ -218,27 +197,27 @@ class ReplicatedQueueTest {
 
     @Test
     void settingsChangeWaitsForUnknownFormatLevel() {
-        fixture.replica.formatLevelUnknown();
+        replica.formatLevelUnknown();
         var pausing = fixture.node.configureQueue("orders", settings -> settings.paused(true));
         await().pollDelay(Duration.ofMillis(100)).until(() -> !pausing.isDone());
-        fixture.replica.formatLevel(CommandCodec.LEVEL_5);
+        replica.formatLevel(CommandCodec.LEVEL_5);
         pausing.join();
-        assertThat(fixture.node.queueStats("orders").settings().paused()).isTrue();
+        assertThat(stats().settings().paused()).isTrue();
     }
 
     @Test
     void aPlainSendDoesNotPassAnEarlierSendOfItsCaller() {
-        fixture.replica.formatLevelUnknown();
+        replica.formatLevelUnknown();
         var first = queue.sendAsync("a", SendOptions.none().key("A-1"));
         var second = queue.sendAsync("b");
-        fixture.replica.formatLevel(CommandCodec.LEVEL);
+        replica.formatLevel(CommandCodec.LEVEL);
         assertThat(List.of(first.join(), second.join())).containsExactly(1L, 2L);
     }
 
     @Test
     void submitErrorFailsOnlyItsCommand() {
         mode.assumeMember("a client receives the error from its server");
-        fixture.replica.failingCommand.set(SendingCommand.SendEach.class);
+        replica.failingCommand.set(SendingCommand.SendEach.class);
         assertThatThrownBy(() -> queue.send("a", SendOptions.none().key("A-1"))).isInstanceOf(StackOverflowError.class);
         assertThat(queue.send("b", SendOptions.none().key("A-2"))).isEqualTo(1);
     }
@@ -246,7 +225,7 @@ class ReplicatedQueueTest {
     @Test
     void keyedSendIsRejectedWithAnOldMember() {
         mode.assumeMember("a client requires that all members support its commands");
-        fixture.replica.formatLevel(1);
+        replica.formatLevel(1);
         RaftQueue<String> shortTimeout = queue.withTimeout(Duration.ofMillis(50));
         assertThatThrownBy(() -> shortTimeout.send("a", SendOptions.none().key("A-1")))
                 .isInstanceOf(NoLeaderException.class)
@@ -259,18 +238,25 @@ class ReplicatedQueueTest {
     @Test
     void newSettingsAreRejectedWithAnOldMember() {
         mode.assumeMember("a client requires that all members support its commands");
-        fixture.replica.formatLevel(1);
+        replica.formatLevel(1);
         queue.configure(settings -> settings.maxMessages(5));
         assertThatThrownBy(() ->
                         queue.configure(settings -> settings.maxMessages(6).paused(true)))
                 .isInstanceOf(NoLeaderException.class)
                 .hasMessageContaining("not every member");
-        assertThat(fixture.node.queueStats("orders").settings()).isEqualTo(new QueueSettings(5, 0));
+        assertThat(stats().settings()).isEqualTo(new QueueSettings(5, 0));
     }
 
     @Test
     void fullQueueRejectsAndNotifiesListeners() {
         mode.assumeMember("a client has no listeners");
+        List<String> full = new CopyOnWriteArrayList<>();
+        fixture.node.addListener(new NodeListener() {
+            @Override
+            public void queueFull(String name) {
+                full.add(name);
+            }
+        });
         fixture.node.configureQueue("orders", new QueueSettings(2, 0)).join();
         queue.sendAll(List.of("a", "b"));
         assertThatThrownBy(() -> queue.send("c"))
@@ -290,13 +276,13 @@ class ReplicatedQueueTest {
                 .configureQueue("orders", now -> now.delay(Duration.ofSeconds(5)))
                 .join();
         fixture.node.configureQueue("orders", new QueueSettings(7, 0)).join();
-        assertThat(fixture.node.queueStats("orders").settings())
+        assertThat(stats().settings())
                 .isEqualTo(QueueSettings.DEFAULTS.delay(Duration.ofSeconds(5)).maxMessages(7));
 
         fixture.node
                 .configureQueue("orders", QueueSettings.DEFAULTS.maxBytes(9))
                 .join();
-        assertThat(fixture.node.queueStats("orders").settings()).isEqualTo(QueueSettings.DEFAULTS.maxBytes(9));
+        assertThat(stats().settings()).isEqualTo(QueueSettings.DEFAULTS.maxBytes(9));
     }
 
     @Test
@@ -353,17 +339,10 @@ class ReplicatedQueueTest {
                 new ServiceConfigurationError("no provider"),
                 new Error("not implemented"));
         for (Error error : errors) {
-            RaftQueue<String> broken = fixture.queue("orders", new PayloadCodec<>() {
-                @Override
-                public EncodedPayload encode(String value) {
-                    return new EncodedPayload(value.getBytes(StandardCharsets.UTF_8), "text/plain");
-                }
-
-                @Override
-                public String decode(EncodedMessage message) {
-                    throw error;
-                }
-            });
+            RaftQueue<String> broken = fixture.queue(
+                    "orders", PayloadCodec.of("text/plain", text -> text.getBytes(StandardCharsets.UTF_8), bytes -> {
+                        throw error;
+                    }));
             broken.send("kept");
             broken.send("kept");
             CompletableFuture<String> later = broken.pollAsync();
@@ -401,20 +380,20 @@ class ReplicatedQueueTest {
     @Test
     void aThreadThatWasInterruptedBeforeTakesNothing() {
         queue.send("a");
-        fixture.replica.hold();
+        replica.hold();
         Thread.currentThread().interrupt();
         assertThatThrownBy(queue::take).isInstanceOf(InterruptedException.class);
         Thread.currentThread().interrupt();
         assertThatThrownBy(queue::lease).isInstanceOf(InterruptedException.class);
-        assertThat(fixture.replica.heldCommands()).isZero();
-        fixture.replica.release();
+        assertThat(replica.heldCommands()).isZero();
+        replica.release();
     }
 
     @Test
     void statsReflectTheState() {
         queue.sendAll(List.of("aa", "bb", "cc"));
         queue.poll();
-        QueueStats stats = fixture.node.queueStats("orders");
+        QueueStats stats = stats();
         assertThat(stats.depth()).isEqualTo(2);
         assertThat(stats.bytes()).isEqualTo(4);
         assertThat(stats.sent()).isEqualTo(3);
@@ -447,7 +426,7 @@ class ReplicatedQueueTest {
     void linearizableReadsFailWithoutALeader() {
         mode.assumeMember("a client retries until its timeout");
         queue.send("a");
-        fixture.replica.leaderless(true);
+        replica.leaderless(true);
 
         assertEachThrows(
                 NoLeaderException.class,
@@ -495,7 +474,7 @@ class ReplicatedQueueTest {
     void awaitReadyReportsTheReason() throws Exception {
         mode.assumeMember("a client reports each server's response");
         queue.awaitReady(Duration.ofSeconds(1));
-        fixture.replica.leaderless(true);
+        replica.leaderless(true);
         assertThatThrownBy(() -> queue.awaitReady(Duration.ofMillis(50)))
                 .hasMessageContaining("not ready: there is no leader")
                 .hasMessageContaining("node01 is Candidate");
@@ -504,19 +483,11 @@ class ReplicatedQueueTest {
     @Test
     void throwingListenerDoesNotAffectOthers() {
         var received = new CopyOnWriteArrayList<Throwable>();
-        fixture.node.addListener(new NodeListener() {
-            @Override
-            public void failed(Throwable cause) {
-                throw new IllegalStateException("listener");
-            }
-        });
-        fixture.node.addListener(new NodeListener() {
-            @Override
-            public void failed(Throwable cause) {
-                received.add(cause);
-            }
-        });
-        fixture.replica.fail(new java.io.IOException("disk"));
+        fixture.node.addListener(onFailure(cause -> {
+            throw new IllegalStateException("listener");
+        }));
+        fixture.node.addListener(onFailure(received::add));
+        replica.fail(new java.io.IOException("disk"));
         await().until(() -> received.size() == 1);
     }
 }

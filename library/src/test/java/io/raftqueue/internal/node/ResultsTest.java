@@ -6,7 +6,6 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.Delivery;
 import io.raftqueue.MessageOutcome;
 import io.raftqueue.MessageOutcome.State;
-import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.PayloadCodec;
@@ -15,21 +14,16 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Results between workers, servers and callers that differ in their codecs or limits. */
 @Timeout(180)
-class ResultsTest {
+class ResultsTest extends SingleNodeTestBase {
     private static final int SERVER_LIMIT = 1_000;
 
-    @AutoClose
-    private final SingleNodeFixture fixture = new SingleNodeFixture(1 << 20, SERVER_LIMIT);
-
-    private final RaftQueue<String> queue = fixture.queue();
-
     ResultsTest() {
+        super(new SingleNodeFixture(1 << 20, SERVER_LIMIT));
         queue.changeSettings(Map.of("keepOutcomes", "1h", "maxDeliveries", "1", "lease", "1h"));
     }
 
@@ -79,10 +73,8 @@ class ResultsTest {
     @Test
     void resultThatOnlyTheServerRefusesFailsItsJobAndNoOther() {
         List<Long> ids = queue.sendAll(List.of("1", "" + (SERVER_LIMIT + 1), "3"));
-        try (HttpAdapter server =
-                        HttpAdapter.builder(fixture.node).address("localhost:0").start();
-                RaftQueueClient client =
-                        RaftQueueClient.builder().to(server.address()).open()) {
+        try (HttpAdapter server = Loopback.serve(fixture.node);
+                RaftQueueClient client = Loopback.connect(server.address())) {
             client.queue(queue.name(), PayloadCodec.string())
                     .subscribe(
                             WorkerOptions.of(2),

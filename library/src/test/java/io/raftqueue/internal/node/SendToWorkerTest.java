@@ -1,11 +1,14 @@
 package io.raftqueue.internal.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assumptions.assumeThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
+import io.raftqueue.StorageFullException;
 import io.raftqueue.Subscription;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
@@ -27,10 +30,8 @@ class SendToWorkerTest {
     void messageIsLeasedWhenItsSendReturns() throws InterruptedException {
         try (RaftNode node =
                         RaftNode.builder().directory(directory).standalone().start();
-                HttpAdapter http =
-                        HttpAdapter.builder(node).address("localhost:0").start();
-                RaftQueueClient client =
-                        RaftQueueClient.builder().to(http.address()).open()) {
+                HttpAdapter http = Loopback.serve(node);
+                RaftQueueClient client = Loopback.connect(http.address())) {
             RaftQueue<String> topic = node.queue("events", PayloadCodec.string());
             topic.addSubscription(Subscription.of("orders"));
             RaftQueue<String> orders = node.queue("orders", PayloadCodec.string());
@@ -81,6 +82,37 @@ class SendToWorkerTest {
                 }
             } finally {
                 mayReturn.countDown();
+            }
+        }
+    }
+
+    /** A producer that retries must not fill the rest of a nearly full disk with the leases of a waiting worker. */
+    @Test
+    @Tag("gate")
+    void sendToANearlyFullDiskWritesNoLease() {
+        assumeThat(directory.toFile().getUsableSpace())
+                .as("an empty disk is never nearly full")
+                .isLessThan(directory.toFile().getTotalSpace() / 100 * 98);
+        try (RaftNode node = RaftNode.builder()
+                .directory(directory)
+                .standalone()
+                .diskWatermarkBytes(Long.MAX_VALUE)
+                .start()) {
+            var member = (ReplicatedNode) node;
+            RaftQueue<String> orders = node.queue("orders", PayloadCodec.string());
+            await().pollInterval(Duration.ofMillis(1))
+                    .until(() -> !node.status().sendsRefused().isEmpty());
+            try (var worker = orders.subscribe(1, delivery -> {})) {
+                long before = node.status().appliedIndex();
+
+                for (int i = 0; i < 20; i++) {
+                    await().pollInterval(Duration.ofMillis(1)).until(() -> member.consumers.hasWaiter("orders"));
+                    assertThatThrownBy(() -> orders.send("m")).isInstanceOf(StorageFullException.class);
+                }
+
+                assertThat(node.status().appliedIndex() - before)
+                        .as("only the node's own entries")
+                        .isLessThan(10);
             }
         }
     }

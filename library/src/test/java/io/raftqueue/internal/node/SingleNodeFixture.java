@@ -3,7 +3,6 @@ package io.raftqueue.internal.node;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.Delivery;
-import io.raftqueue.NodeListener;
 import io.raftqueue.NodeOptions;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
@@ -57,38 +56,38 @@ public final class SingleNodeFixture implements AutoCloseable {
     private final @Nullable RaftQueueClient client;
     private Runnable closeProxy = () -> {};
 
-    public SingleNodeFixture(NodeListener... listeners) {
-        this(1 << 20, listeners);
+    public SingleNodeFixture() {
+        this(1 << 20);
     }
 
     /**
      * @param memory the limit on bytes fetched but not yet delivered
      */
-    SingleNodeFixture(long memory, NodeListener... listeners) {
-        this(memory, 1_000, listeners);
+    SingleNodeFixture(long memory) {
+        this(memory, 1_000);
     }
 
-    SingleNodeFixture(AccessMode mode, NodeListener... listeners) {
-        this(mode, 1 << 20, 1_000, listeners);
+    SingleNodeFixture(AccessMode mode) {
+        this(mode, 1 << 20, 1_000);
     }
 
-    SingleNodeFixture(long memory, int maxMessageBytes, NodeListener... listeners) {
-        this(AccessMode.MEMBER, memory, maxMessageBytes, listeners);
+    SingleNodeFixture(long memory, int maxMessageBytes) {
+        this(AccessMode.MEMBER, memory, maxMessageBytes);
     }
 
-    SingleNodeFixture(AccessMode mode, long memory, int maxMessageBytes, NodeListener... listeners) {
-        this(mode, Clock.SYSTEM, memory, maxMessageBytes, listeners);
+    SingleNodeFixture(AccessMode mode, long memory, int maxMessageBytes) {
+        this(mode, Clock.SYSTEM, memory, maxMessageBytes);
     }
 
     /** @param clock the clock of the {@link #owner}; the node behind a client has the system clock */
-    SingleNodeFixture(AccessMode mode, Clock clock, long memory, int maxMessageBytes, NodeListener... listeners) {
+    SingleNodeFixture(AccessMode mode, Clock clock, long memory, int maxMessageBytes) {
         if (mode == AccessMode.NGINX || mode == AccessMode.HAPROXY) {
             ReverseProxy.requireInstalled(); // before anything is started that would have to be closed
         }
         Clock nodeClock = mode == AccessMode.MEMBER ? clock : Clock.SYSTEM;
         var opened = new InMemoryReplica[1];
         node = MemberNode.start(
-                options(maxMessageBytes, listeners),
+                options(maxMessageBytes),
                 nodeClock,
                 nodeOptions -> opened[0] = new InMemoryReplica(nodeOptions, nodeClock),
                 memory);
@@ -112,7 +111,7 @@ public final class SingleNodeFixture implements AutoCloseable {
 
     /** Starts an HTTP server, which closes with this fixture. */
     public HttpAdapter serve() {
-        HttpAdapter http = HttpAdapter.builder(node).address("localhost:0").start();
+        HttpAdapter http = Loopback.serve(node);
         servers.add(http);
         return http;
     }
@@ -143,7 +142,7 @@ public final class SingleNodeFixture implements AutoCloseable {
         return proxy.address();
     }
 
-    public static NodeOptions options(int maxMessageBytes, NodeListener... listeners) {
+    public static NodeOptions options(int maxMessageBytes) {
         return new NodeOptions(
                 "node01",
                 Path.of("unused"),
@@ -157,7 +156,7 @@ public final class SingleNodeFixture implements AutoCloseable {
                 0,
                 true,
                 false,
-                List.of(listeners));
+                List.of());
     }
 
     /** The queue {@code orders}, of strings. */

@@ -3,7 +3,6 @@ package io.raftqueue.internal.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.QueueSettings;
-import io.raftqueue.RaftQueue;
 import io.raftqueue.Subscription;
 import io.raftqueue.SubscriptionStatus;
 import java.util.concurrent.BlockingQueue;
@@ -11,37 +10,31 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 /** A member's {@link QueueView} of a topic. */
-class TopicViewTest {
+class TopicViewTest extends SingleNodeTestBase {
     /** Each rejected send would be an entry in every member's log. */
     @Test
     void putThatASubscriberBlocksWritesNothing() throws InterruptedException {
-        try (var fixture = new SingleNodeFixture()) {
-            RaftQueue<String> topic = fixture.queue();
-            topic.addSubscription(Subscription.of("billing"));
-            topic.addSubscription(Subscription.of("audit").dropWhenFull(true));
-            fixture.node.configureQueue("billing", new QueueSettings(0, 100)).join();
-            fixture.node.configureQueue("audit", new QueueSettings(1, 0)).join();
-            BlockingQueue<String> view = topic.asBlockingQueue();
-            view.add("x".repeat(60));
-            assertThat(view.offer("y".repeat(60), 100, TimeUnit.MILLISECONDS)).isFalse();
-            assertThat(topic.subscriptions())
-                    .extracting(SubscriptionStatus::refused)
-                    .containsOnly(0L);
-            assertThat(view.offer("small", 1, TimeUnit.MINUTES)).isTrue();
-        }
+        queue.addSubscription(Subscription.of("billing"));
+        queue.addSubscription(Subscription.of("audit").dropWhenFull(true));
+        fixture.node.configureQueue("billing", new QueueSettings(0, 100)).join();
+        fixture.node.configureQueue("audit", new QueueSettings(1, 0)).join();
+        BlockingQueue<String> view = queue.asBlockingQueue();
+        view.add("x".repeat(60));
+        assertThat(view.offer("y".repeat(60), 100, TimeUnit.MILLISECONDS)).isFalse();
+        assertThat(queue.subscriptions())
+                .extracting(SubscriptionStatus::refused)
+                .containsOnly(0L);
+        assertThat(view.offer("small", 1, TimeUnit.MINUTES)).isTrue();
     }
 
     /** The stats do not tell whether a filter will match. */
     @Test
     void putThatIsRefusedBacksOff() throws InterruptedException {
-        try (var fixture = new SingleNodeFixture()) {
-            RaftQueue<String> topic = fixture.queue();
-            topic.addSubscription(Subscription.of("billing").whereAbsent("test"));
-            fixture.node.configureQueue("billing", new QueueSettings(1, 0)).join();
-            BlockingQueue<String> view = topic.asBlockingQueue();
-            view.add("a");
-            assertThat(view.offer("b", 500, TimeUnit.MILLISECONDS)).isFalse();
-            assertThat(topic.subscriptions().get(0).refused()).isBetween(1L, 5L);
-        }
+        queue.addSubscription(Subscription.of("billing").whereAbsent("test"));
+        fixture.node.configureQueue("billing", new QueueSettings(1, 0)).join();
+        BlockingQueue<String> view = queue.asBlockingQueue();
+        view.add("a");
+        assertThat(view.offer("b", 500, TimeUnit.MILLISECONDS)).isFalse();
+        assertThat(queue.subscriptions().get(0).refused()).isBetween(1L, 5L);
     }
 }

@@ -146,7 +146,7 @@ class TracesTest extends SingleNodeTestBase {
     /** Members of an earlier release treat a retry with a different header as a different message. */
     @Test
     void messagesWithKeysHaveNoTraceUntilAllMembersKnowTraces() {
-        fixture.replica.formatLevel(CommandCodec.LEVEL_5);
+        replica.formatLevel(CommandCodec.LEVEL_5);
         inTrace(ONE, () -> {
             queue.send("a", SendOptions.none().key("order-17"));
             queue.send("b");

@@ -2,7 +2,6 @@ package io.raftqueue.internal.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,7 +22,7 @@ import org.junit.jupiter.api.Test;
 /**
  * Callers time out, are interrupted and cancel while commands stall and time out. No message may be lost or duplicated.
  */
-class WaitingCallersStressTest {
+class WaitingCallersStressTest extends SingleNodeTestBase {
     private static final int MESSAGES = 20_000;
 
     private final ConcurrentLinkedQueue<String> received = new ConcurrentLinkedQueue<>();
@@ -32,57 +31,54 @@ class WaitingCallersStressTest {
     @Test
     @Tag("gate")
     void everyMessageReachesExactlyOneCaller() throws Exception {
-        try (var fixture = new SingleNodeFixture()) {
-            ExecutorService takers = Executors.newCachedThreadPool();
-            List<Future<?>> running = new ArrayList<>();
-            List<Thread> interruptible = new ArrayList<>();
-            RaftQueue<String> queue = fixture.queue();
-            for (int i = 0; i < 3; i++) {
-                long seed = i;
-                running.add(takers.submit(() -> pollAndCancel(queue, new Random(seed))));
-                running.add(takers.submit(() -> pollForAWhile(queue, new Random(seed))));
-                var taker = new Thread(() -> takeInterrupted(queue));
-                taker.start();
-                interruptible.add(taker);
-            }
-            var random = new Random(17);
-            for (int i = 0; i < MESSAGES; i += 10) {
-                List<String> batch = new ArrayList<>();
-                for (int j = i; j < i + 10; j++) {
-                    batch.add("m" + j);
-                }
-                queue.sendAll(batch);
-                interruptible.get(random.nextInt(3)).interrupt();
-                if (random.nextInt(50) == 0) {
-                    fixture.replica.hold();
-                    fixture.replica.heldCommands();
-                    fixture.replica.timeOutHeld();
-                    fixture.replica.release();
-                }
-            }
-            long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-            while (received.size() < MESSAGES && System.nanoTime() < deadline) {
-                String message = queue.poll(Duration.ofMillis(10));
-                if (message != null) {
-                    received.add(message);
-                }
-            }
-            stopped.set(true);
-            for (Future<?> task : running) {
-                task.get(60, TimeUnit.SECONDS);
-            }
-            for (Thread taker : interruptible) {
-                while (taker.isAlive()) {
-                    taker.interrupt();
-                    taker.join(5);
-                }
-            }
-            takers.shutdown();
-            assertThat(received).hasSize(MESSAGES).doesNotHaveDuplicates();
+        ExecutorService takers = Executors.newCachedThreadPool();
+        List<Future<?>> running = new ArrayList<>();
+        List<Thread> interruptible = new ArrayList<>();
+        for (int i = 0; i < 3; i++) {
+            long seed = i;
+            running.add(takers.submit(() -> pollAndCancel(new Random(seed))));
+            running.add(takers.submit(() -> pollForAWhile(new Random(seed))));
+            var taker = new Thread(this::takeInterrupted);
+            taker.start();
+            interruptible.add(taker);
         }
+        var random = new Random(17);
+        for (int i = 0; i < MESSAGES; i += 10) {
+            List<String> batch = new ArrayList<>();
+            for (int j = i; j < i + 10; j++) {
+                batch.add("m" + j);
+            }
+            queue.sendAll(batch);
+            interruptible.get(random.nextInt(3)).interrupt();
+            if (random.nextInt(50) == 0) {
+                replica.hold();
+                replica.heldCommands();
+                replica.timeOutHeld();
+                replica.release();
+            }
+        }
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
+        while (received.size() < MESSAGES && System.nanoTime() < deadline) {
+            String message = queue.poll(Duration.ofMillis(10));
+            if (message != null) {
+                received.add(message);
+            }
+        }
+        stopped.set(true);
+        for (Future<?> task : running) {
+            task.get(60, TimeUnit.SECONDS);
+        }
+        for (Thread taker : interruptible) {
+            while (taker.isAlive()) {
+                taker.interrupt();
+                taker.join(5);
+            }
+        }
+        takers.shutdown();
+        assertThat(received).hasSize(MESSAGES).doesNotHaveDuplicates();
     }
 
-    private void takeInterrupted(RaftQueue<String> queue) {
+    private void takeInterrupted() {
         while (!stopped.get()) {
             try {
                 received.add(queue.take());
@@ -92,7 +88,7 @@ class WaitingCallersStressTest {
         }
     }
 
-    private void pollForAWhile(RaftQueue<String> queue, Random random) {
+    private void pollForAWhile(Random random) {
         while (!stopped.get()) {
             try {
                 String message = queue.poll(Duration.ofNanos(random.nextInt(2_000_000)));
@@ -107,7 +103,7 @@ class WaitingCallersStressTest {
         }
     }
 
-    private void pollAndCancel(RaftQueue<String> queue, Random random) {
+    private void pollAndCancel(Random random) {
         while (!stopped.get()) {
             CompletableFuture<String> poll =
                     random.nextBoolean() ? queue.pollAsync() : queue.pollAsync(Duration.ofMillis(random.nextInt(3)));

@@ -14,7 +14,6 @@ import io.raftqueue.internal.model.command.MessageBody;
 import io.raftqueue.internal.model.command.SendingCommand;
 import io.raftqueue.simulation.Threads;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -22,6 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Tests which caller receives which message, and what happens to the messages of cancelled callers. */
@@ -46,24 +46,14 @@ class WaitingCallersTest extends SingleNodeTestBase {
 
     @Test
     void localWaitersAreServedInTheirOrder() {
-        List<CompletableFuture<String>> waiters = new ArrayList<>();
-        for (int i = 0; i < 20; i++) {
-            waiters.add(longPoll());
-        }
-        for (int i = 0; i < 20; i++) {
-            queue.send("m" + i);
-        }
-        for (int i = 0; i < 20; i++) {
-            assertThat(waiters.get(i).join()).isEqualTo("m" + i);
-        }
+        var waiters = Stream.generate(this::longPoll).limit(20).toList();
+        messages(20).forEach(queue::send);
+        assertThat(waiters).map(CompletableFuture::join).isEqualTo(messages(20));
     }
 
     @Test
     void oneMessageWakesOneOfManyWaiters() {
-        List<CompletableFuture<String>> waiters = new ArrayList<>();
-        for (int i = 0; i < 100; i++) {
-            waiters.add(longPoll());
-        }
+        var waiters = Stream.generate(this::longPoll).limit(100).toList();
         queue.send("only");
         assertThat(waiters.get(0).join()).isEqualTo("only");
         assertThat(replica.takes).hasValue(1);
@@ -73,18 +63,11 @@ class WaitingCallersTest extends SingleNodeTestBase {
     /** An entry in the log costs far more than a message. */
     @Test
     void concurrentPollsAreBatched() {
-        for (int i = 0; i < 64; i++) {
-            queue.send("m" + i);
-        }
+        messages(64).forEach(queue::send);
         replica.hold();
-        List<CompletableFuture<String>> callers = new ArrayList<>();
-        for (int i = 0; i < 64; i++) {
-            callers.add(queue.pollAsync());
-        }
+        var callers = Stream.generate(() -> queue.pollAsync()).limit(64).toList();
         replica.release();
-        for (int i = 0; i < 64; i++) {
-            assertThat(callers.get(i).join()).isEqualTo("m" + i);
-        }
+        assertThat(callers).map(CompletableFuture::join).isEqualTo(messages(64));
         assertThat(replica.takes).hasValueLessThan(10);
     }
 
@@ -99,9 +82,7 @@ class WaitingCallersTest extends SingleNodeTestBase {
     @Test
     void inFlightTakeOutlivesTheWait() throws Exception {
         queue.send("slow");
-        replica.hold();
-        FutureTask<String> poll = Threads.runOnNewThread(() -> queue.poll(Duration.ofMillis(20)));
-        await().until(() -> replica.heldCommands() == 1);
+        FutureTask<String> poll = inFlight(() -> Threads.runOnNewThread(() -> queue.poll(Duration.ofMillis(20))));
         await().pollDelay(Duration.ofMillis(100)).until(() -> !poll.isDone());
         replica.release();
         assertThat(poll.get(60, TimeUnit.SECONDS)).isEqualTo("slow");
@@ -184,9 +165,7 @@ class WaitingCallersTest extends SingleNodeTestBase {
     @Test
     void aMessageRemovedAfterTheDeadlineIsNotLost() {
         queue.send("late");
-        replica.hold();
-        CompletableFuture<String> poll = queue.pollAsync();
-        await().until(() -> replica.heldCommands() == 1);
+        CompletableFuture<String> poll = inFlight(queue::pollAsync);
         replica.timeOutHeld();
         assertThatThrownBy(poll::join).hasCauseInstanceOf(OutcomeUnknownException.class);
         replica.release();
@@ -198,9 +177,7 @@ class WaitingCallersTest extends SingleNodeTestBase {
     void rejectedTakeDoesNotFailCallersOfAnInFlightTake() {
         queue.send("first");
         queue.send("second");
-        replica.hold();
-        CompletableFuture<String> first = queue.pollAsync();
-        await().until(() -> replica.heldCommands() == 1);
+        CompletableFuture<String> first = inFlight(queue::pollAsync);
         replica.leaderless(true);
         CompletableFuture<String> second = queue.pollAsync();
         assertThatThrownBy(second::join).hasCauseInstanceOf(NoLeaderException.class);
@@ -211,9 +188,7 @@ class WaitingCallersTest extends SingleNodeTestBase {
     @Test
     void aWaiterOutlivesATakeOfUnknownOutcome() {
         queue.send("late");
-        replica.hold();
-        CompletableFuture<String> waiter = longPoll();
-        await().until(() -> replica.heldCommands() == 1);
+        CompletableFuture<String> waiter = inFlight(this::longPoll);
         replica.timeOutHeld();
         assertThat(replica.heldCommands()).isEqualTo(1);
         replica.release();

@@ -19,7 +19,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.IntStream;
 import java.util.stream.StreamSupport;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -41,7 +40,7 @@ class WorkerBatchesTest extends SingleNodeTestBase {
 
     @Test
     void aBatchIsAcknowledgedInOneStep() {
-        List<String> all = IntStream.range(0, 25).mapToObj(i -> "m" + i).toList();
+        List<String> all = messages(25);
         queue.sendAll(all);
         Worker worker = queue.subscribe(ONE, 10, Duration.ZERO, messages -> {
             if (handled.isEmpty()) {
@@ -114,16 +113,15 @@ class WorkerBatchesTest extends SingleNodeTestBase {
     void batchWaitsUntilFullOrTimeout() {
         try (Worker worker = queue.subscribe(ONE, 3, LONG, messages -> handled.add(payloads(messages)))) {
             queue.send("a");
-            await().until(() -> fixture.node.queueStats("orders").leased() == 1);
+            await().until(() -> stats().leased() == 1);
             queue.send("b");
-            await().until(() -> fixture.node.queueStats("orders").leased() == 2);
+            await().until(() -> stats().leased() == 2);
             assertThat(handled).isEmpty();
             queue.sendAll(List.of("c", "d"));
             awaitAcked(3);
-            await().until(() -> fixture.node.queueStats("orders").leased() == 1);
+            await().until(() -> stats().leased() == 1);
             worker.pause();
-            await().until(() ->
-                    worker.running() == 0 && fixture.node.queueStats("orders").leased() == 0);
+            await().until(() -> worker.running() == 0 && stats().leased() == 0);
             assertThat(queue.poll()).isEqualTo("d");
         }
         try (Worker worker =

@@ -22,10 +22,6 @@ class WorkerControlTest extends SingleNodeTestBase {
     private final List<String> handled = new CopyOnWriteArrayList<>();
     private final Semaphore proceed = new Semaphore(0);
 
-    private int leased() {
-        return (int) fixture.node.queueStats("orders").leased();
-    }
-
     @Test
     void pauseFinishesRunningHandlersAndReleasesTheRest() throws Exception {
         queue.sendAll(List.of("a", "b", "c", "d"));
@@ -44,7 +40,7 @@ class WorkerControlTest extends SingleNodeTestBase {
         })) {
             await().until(() -> noThread.size() == 2 && proceed.hasQueuedThreads());
             worker.pause();
-            await().until(() -> leased() == 1 && worker.running() == 1);
+            await().until(() -> stats().leased() == 1 && worker.running() == 1);
             assertThat(worker.isPaused()).isTrue();
             proceed.release();
             awaitAcked(1);
@@ -91,14 +87,14 @@ class WorkerControlTest extends SingleNodeTestBase {
         })) {
             worker.resize(2); // while it waits for four
             queue.sendAll(Collections.nCopies(20, "m"));
-            await().until(() -> leased() == 2);
+            await().until(() -> stats().leased() == 2);
             worker.resize(6);
-            await().until(() -> leased() == 6 && proceed.getQueueLength() == 6);
+            await().until(() -> stats().leased() == 6 && proceed.getQueueLength() == 6);
             worker.resize(1);
             assertThat(worker.concurrency()).isEqualTo(1);
             proceed.release(5);
             awaitAcked(5); // none of them was interrupted
-            await().during(Duration.ofMillis(100)).until(() -> leased() == 1);
+            await().during(Duration.ofMillis(100)).until(() -> stats().leased() == 1);
             proceed.release(15);
             awaitAcked(20);
             assertThatThrownBy(() -> worker.resize(0)).hasMessage("concurrency is 0: it must be 1 to 1000");

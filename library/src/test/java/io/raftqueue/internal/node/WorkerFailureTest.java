@@ -47,9 +47,7 @@ class WorkerFailureTest extends SingleNodeTestBase {
         queue.configure(settings -> settings.maxDeliveries(1));
         queue.sendAll(List.of("a", "b", "c"));
         replica.full(true);
-        try (Worker worker = queue.subscribe(1, delivery -> {
-            throw new IllegalStateException("no such customer");
-        })) {
+        try (Worker worker = queue.subscribe(1, FAILING)) {
             await().atMost(Duration.ofSeconds(20))
                     .until(() -> queue.deadLetters().size() == 3);
             assertThat(worker.running()).isLessThanOrEqualTo(1);
@@ -67,7 +65,7 @@ class WorkerFailureTest extends SingleNodeTestBase {
                 })) {
             queue.send("poison");
             await().until(() -> {
-                fixture.replica.advanceTime(Duration.ofMillis(10));
+                replica.advanceTime(Duration.ofMillis(10));
                 return queue.deadLetters().size() == 1 && worker.running() == 0;
             });
             assertThat(lines.causes()).containsExactly(broken, broken, broken);
@@ -89,9 +87,7 @@ class WorkerFailureTest extends SingleNodeTestBase {
         queue.configure(settings -> settings.maxDeliveries(2).retryDelay(Duration.ZERO));
         queue.sendAll(Collections.nCopies(50, "poison"));
         try (LoggedLines lines = new LoggedLines(Workers.class.getPackageName() + ".HandlerFailures");
-                Worker worker = queue.subscribe(1, delivery -> {
-                    throw new IllegalStateException("no such customer");
-                })) {
+                Worker worker = queue.subscribe(1, FAILING)) {
             await().until(() -> queue.deadLetters().size() == 50 && worker.running() == 0);
             assertThat(lines.causes()).hasSize(10);
             assertThat(lines.drain())
@@ -108,9 +104,7 @@ class WorkerFailureTest extends SingleNodeTestBase {
         WorkerOptions options = WorkerOptions.of(1).onFailure(failure -> {
             throw new StackOverflowError();
         });
-        try (Worker worker = queue.subscribe(options, delivery -> {
-            throw new IllegalStateException("no such customer");
-        })) {
+        try (Worker worker = queue.subscribe(options, FAILING)) {
             await().until(() -> queue.deadLetters().size() == 2 && worker.running() == 0);
         }
     }

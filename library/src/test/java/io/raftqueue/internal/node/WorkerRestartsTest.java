@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import io.raftqueue.Delivery;
 import io.raftqueue.Handler;
 import io.raftqueue.HandlerFailure;
-import io.raftqueue.RaftQueue;
 import io.raftqueue.SendOptions;
 import io.raftqueue.SettingKey;
 import io.raftqueue.StaleDeliveryException;
@@ -21,7 +20,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -37,21 +35,15 @@ import org.junit.jupiter.params.provider.EnumSource;
 @EnumSource(
         value = AccessMode.class,
         names = {"MEMBER", "CLIENT"})
-class WorkerRestartsTest {
-    private final ManualClock clock = new ManualClock();
+class WorkerRestartsTest extends SingleNodeTestBase {
+    private final ManualClock clock = (ManualClock) fixture.owner().backend.clock();
     private final List<HandlerFailure> failures = new CopyOnWriteArrayList<>();
     private final WorkerOptions options =
             WorkerOptions.of(1).drain(Duration.ZERO).onFailure(failures::add);
     private final Semaphore started = new Semaphore(0);
 
-    @AutoClose
-    private final SingleNodeFixture fixture;
-
-    private final RaftQueue<String> queue;
-
     WorkerRestartsTest(AccessMode mode) {
-        fixture = new SingleNodeFixture(mode, clock, 1 << 20, 1_000);
-        queue = fixture.queue();
+        super(new SingleNodeFixture(mode, new ManualClock(), 1 << 20, 1_000));
         queue.set(SettingKey.MAX_DELIVERIES.to(2), SettingKey.LEASE.to(Duration.ofMinutes(5)));
     }
 

@@ -82,9 +82,9 @@ class WorkerStressTest extends SingleNodeTestBase {
             assertThat(running).hasValue(0);
             try (Worker last = subscribe(random)) {
                 long sent = MESSAGES * (round + 1L);
-                await().until(() -> fixture.node.queueStats("orders").acked() == sent && last.running() == 0);
+                await().until(() -> stats().acked() == sent && last.running() == 0);
             }
-            assertThat(fixture.node.queueStats("orders").leased()).isZero();
+            assertThat(stats().leased()).isZero();
         }
         assertThat(done).hasSize(ROUNDS * MESSAGES);
         assertThat(done.values()).allMatch(times -> times.get() == 1);

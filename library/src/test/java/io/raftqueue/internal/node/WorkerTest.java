@@ -37,34 +37,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.ArgumentsSource;
 
 /** Tests single-message handlers and the redelivery of unfinished messages. */
 @Timeout(180)
-@ParameterizedClass
-@ArgumentsSource(AccessModes.class)
-class WorkerTest {
-    private final AccessMode mode;
-
-    @AutoClose
-    private final SingleNodeFixture fixture;
-
-    private final RaftQueue<String> queue;
+class WorkerTest extends AccessModesTestBase {
     private final Set<String> handled = ConcurrentHashMap.newKeySet();
 
     WorkerTest(AccessMode mode) {
-        this.mode = mode;
-        fixture = new SingleNodeFixture(mode, 1 << 20, 1_000);
-        queue = fixture.queue();
-    }
-
-    private static List<String> messages(int count) {
-        return IntStream.range(0, count).mapToObj(i -> "m" + i).toList();
+        super(mode);
     }
 
     /** Waits until another thread has started closing, after which subscriptions are rejected. */
@@ -83,7 +66,7 @@ class WorkerTest {
         }
         Worker worker = queue.subscribe(8, delivery -> handled.add(delivery.payload()));
 
-        await().until(() -> fixture.node.queueStats("orders").acked() == 10_000);
+        awaitAcked(10_000);
         assertThat(handled.size()).isEqualTo(10_000);
         await().until(() -> worker.running() == 0);
     }
@@ -94,10 +77,10 @@ class WorkerTest {
         CountDownLatch proceed = new CountDownLatch(1);
         try (Worker worker = queue.subscribe(3, delivery -> proceed.await())) {
             await().until(() -> worker.running() == 3);
-            assertThat(fixture.node.queueStats("orders").leased()).isEqualTo(3);
+            assertThat(stats().leased()).isEqualTo(3);
             assertThat(queue.poll()).isEqualTo("m3");
             proceed.countDown();
-            await().until(() -> fixture.node.queueStats("orders").acked() == 9);
+            awaitAcked(9);
         }
     }
 
@@ -107,14 +90,14 @@ class WorkerTest {
         queue.sendAll(messages(2));
         Worker worker = queue.subscribe(1, delivery -> {
             if (handled.isEmpty()) {
-                fixture.replica.hold();
+                replica.hold();
             }
             handled.add(delivery.payload());
         });
         try (worker) {
-            await("an ack and a lease").until(() -> fixture.replica.heldCommands() == 2);
-            fixture.replica.release();
-            await().until(() -> fixture.node.queueStats("orders").acked() == 2);
+            await("an ack and a lease").until(() -> replica.heldCommands() == 2);
+            replica.release();
+            awaitAcked(2);
         }
     }
 
@@ -172,9 +155,9 @@ class WorkerTest {
         proceed.countDown();
         closing.get(60, TimeUnit.SECONDS);
         assertThat(handled).hasSize(8);
-        assertThat(fixture.replica.queueStats("orders").deliveries().acked()).isEqualTo(8);
-        assertThat(fixture.replica.queueStats("orders").depth()).isEqualTo(42);
-        assertThat(fixture.replica.queueStats("orders").deliveries().leased()).isZero();
+        assertThat(replica.queueStats("orders").deliveries().acked()).isEqualTo(8);
+        assertThat(replica.queueStats("orders").depth()).isEqualTo(42);
+        assertThat(replica.queueStats("orders").deliveries().leased()).isZero();
     }
 
     @Test
@@ -196,7 +179,7 @@ class WorkerTest {
         await().during(Duration.ofMillis(300)).until(() -> !closing.isDone());
         proceed.countDown();
         closing.get(60, TimeUnit.SECONDS);
-        assertThat(fixture.replica.queueStats("orders").deliveries().acked()).isEqualTo(1);
+        assertThat(replica.queueStats("orders").deliveries().acked()).isEqualTo(1);
     }
 
     @Test
@@ -215,7 +198,7 @@ class WorkerTest {
                     assertThat(delivery.deliveryCount()).isEqualTo(1);
                     handled.add(delivery.payload());
                 })) {
-            await().until(() -> fixture.node.queueStats("orders").acked() == 1);
+            awaitAcked(1);
             await().until(() -> worker.running() == 0);
             assertThat(lines.drain())
                     .singleElement()
@@ -231,12 +214,12 @@ class WorkerTest {
     @Test
     void workersWaitUntilAllMembersKnowLeases() {
         mode.assumeMember("a client requires that all members support its commands");
-        fixture.replica.formatLevel(1);
+        replica.formatLevel(1);
         queue.send("early");
         try (Worker worker = queue.subscribe(1, delivery -> handled.add(delivery.payload()))) {
             assertThat(worker.running()).isZero();
-            fixture.replica.formatLevel(CommandCodec.LEVEL_5);
-            await().until(() -> fixture.node.queueStats("orders").acked() == 1);
+            replica.formatLevel(CommandCodec.LEVEL_5);
+            awaitAcked(1);
         }
     }
 
@@ -251,7 +234,7 @@ class WorkerTest {
             closed.countDown();
         });
         await().until(() -> closed.getCount() == 0);
-        await().until(() -> fixture.node.queueStats("orders").acked() == 2);
+        awaitAcked(2);
     }
 
     @Test
@@ -270,8 +253,8 @@ class WorkerTest {
             two.send("b");
             assertThat(closed.await(60, TimeUnit.SECONDS)).isTrue();
         }
-        await().until(() -> fixture.node.queueStats("orders").acked() == 3
-                && fixture.node.queueStats("mails").acked() == 1);
+        await().until(() ->
+                stats().acked() == 3 && fixture.node.queueStats("mails").acked() == 1);
     }
 
     private static void closeTogether(CyclicBarrier both, RaftQueue<String> queue, CountDownLatch closed)
@@ -317,7 +300,7 @@ class WorkerTest {
             sent.join();
         }
         assertThat(late).hasValue(0);
-        await().until(() -> fixture.node.queueStats("orders").leased() == 0);
+        await().until(() -> stats().leased() == 0);
     }
 
     @Test
@@ -356,7 +339,7 @@ class WorkerTest {
         proceed.countDown();
         closing.get(60, TimeUnit.SECONDS);
         assertThat(worker.running()).isZero();
-        assertThat(fixture.replica.queueStats("orders").deliveries().acked()).isEqualTo(1);
+        assertThat(replica.queueStats("orders").deliveries().acked()).isEqualTo(1);
     }
 
     /** Runs {@code task} while the node can create no thread for reading messages and passing them on. */
@@ -369,7 +352,7 @@ class WorkerTest {
             throw new OutOfMemoryError("unable to create native thread");
         });
         task.run();
-        fixture.replica.heldCommands(); // waits for the engine's pending tasks
+        replica.heldCommands(); // waits for the engine's pending tasks
         readers.setThreadFactory(original);
     }
 
@@ -412,15 +395,15 @@ class WorkerTest {
         await().during(Duration.ofMillis(100)).until(() -> !waits.isDone());
         proceed.countDown();
         waits.get(60, TimeUnit.SECONDS);
-        assertThat(fixture.replica.queueStats("orders").deliveries().acked()).isEqualTo(1);
-        assertThat(fixture.node.queueStats("orders").depth()).isEqualTo(2);
+        assertThat(replica.queueStats("orders").deliveries().acked()).isEqualTo(1);
+        assertThat(stats().depth()).isEqualTo(2);
     }
 
     @Test
     void joinReportsNodeFailure() {
         mode.assumeMember("a client fails over to another node");
         try (Worker worker = queue.subscribe(1, delivery -> {})) {
-            fixture.replica.fail(new IllegalStateException("disk"));
+            replica.fail(new IllegalStateException("disk"));
             assertThatThrownBy(worker::join)
                     .isInstanceOf(NodeFailedException.class)
                     .hasMessageContaining("disk");

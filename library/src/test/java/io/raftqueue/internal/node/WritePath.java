@@ -28,14 +28,18 @@ enum WritePath {
     }
 
     RaftQueueClient connect(Clock clock, String... servers) {
-        return new ConnectedClient(
-                ServerAddresses.parse(List.of(servers)).all(),
-                null,
-                token,
-                Duration.ofSeconds(30),
-                1 << 20,
-                16 << 20,
-                clock);
+        return connect(clock, Duration.ofSeconds(30), 1 << 20, 16 << 20, servers);
+    }
+
+    /** The limit for a batch is four times that for a message. */
+    ConnectedClient connect(Clock clock, Duration timeout, int maxMessageBytes, String... servers) {
+        return connect(clock, timeout, maxMessageBytes, 4 * maxMessageBytes, servers);
+    }
+
+    private ConnectedClient connect(
+            Clock clock, Duration timeout, int maxMessageBytes, int maxBatchBytes, String... servers) {
+        var addresses = ServerAddresses.parse(List.of(servers)).all();
+        return new ConnectedClient(addresses, null, token, timeout, maxMessageBytes, maxBatchBytes, clock);
     }
 
     /** Sends to another queue, so that the client has a session and its next small send takes this path. */

@@ -10,36 +10,28 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.Tls;
 import io.raftqueue.Transport;
 import io.raftqueue.internal.node.ClusterFixture;
+import io.raftqueue.internal.node.ClusterTestBase;
 import io.raftqueue.simulation.TestAuthority;
 import io.raftqueue.simulation.TestFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests the start of a real node whose log is damaged, over loopback. */
 @Tag("campaign")
-@Timeout(180)
-class DamagedMemberTest {
-    private static final Duration TIMEOUT = Duration.ofSeconds(60);
-
-    @TempDir
-    Path directory;
-
-    private static void stopAndDamage(ClusterFixture cluster, int node) throws IOException {
+class DamagedMemberTest extends ClusterTestBase<ClusterFixture> {
+    private void stopAndDamage(int node) throws IOException {
         cluster.queue(node).send("kept");
         cluster.stop(node);
         Files.write(cluster.directory(node).resolve("raft-state"), new byte[8192]);
     }
 
-    private static void assertRejoined(ClusterFixture cluster, RaftNode node) throws Exception {
+    private void assertRejoined(RaftNode node) throws Exception {
         node.awaitReady(TIMEOUT);
         awaitVoters(node, 3);
         await().untilAsserted(() -> assertThat(TestFiles.names(cluster.directory(2)))
@@ -52,74 +44,67 @@ class DamagedMemberTest {
     @ParameterizedTest
     @EnumSource
     void memberRejoinsWithItsUsualSettings(Transport transport) throws Exception {
-        try (var cluster = new ClusterFixture(directory, 3).on(transport).startAll()) {
-            stopAndDamage(cluster, 2);
-            assertRejoined(cluster, cluster.start(2));
-        }
+        cluster = new ClusterFixture(directory, 3).on(transport).startAll();
+        stopAndDamage(2);
+        assertRejoined(cluster.start(2));
     }
 
     /** The node knows no other address, so it must learn one from the members that contact it. */
     @ParameterizedTest
     @EnumSource
     void memberRejoinsThoughItsSettingsWouldBootstrap(Transport transport) throws Exception {
-        try (var cluster = new ClusterFixture(directory, 3).on(transport).startAll()) {
-            stopAndDamage(cluster, 2);
-            assertRejoined(cluster, cluster.startAt(2, builder -> builder.bootstrap()));
-        }
+        cluster = new ClusterFixture(directory, 3).on(transport).startAll();
+        stopAndDamage(2);
+        assertRejoined(cluster.startAt(2, builder -> builder.bootstrap()));
     }
 
     @ParameterizedTest
     @EnumSource
     void memberRejoinsThroughTheHostThatItJoined(Transport transport) throws Exception {
-        try (var cluster = new ClusterFixture(directory, 3).on(transport).startAll()) {
-            stopAndDamage(cluster, 2);
-            assertRejoined(
-                    cluster, cluster.startAt(2, builder -> builder.voters(3).join(cluster.raftAddress(1))));
-        }
+        cluster = new ClusterFixture(directory, 3).on(transport).startAll();
+        stopAndDamage(2);
+        assertRejoined(cluster.startAt(2, builder -> builder.voters(3).join(cluster.raftAddress(1))));
     }
 
     @Test
     void memberRejoinsOverTls() throws Exception {
         var authority = new TestAuthority("cluster");
-        try (var cluster = new ClusterFixture(directory, 3)) {
-            for (int node = 1; node <= 3; node++) {
-                authority.member(ClusterFixture.id(node)).writeTo(directory.resolve(node + ".pem"));
-            }
-            cluster.with((node, builder) -> builder.tls(Tls.pem(directory.resolve(node + ".pem"))))
-                    .startAll();
-            stopAndDamage(cluster, 2);
-            assertRejoined(cluster, cluster.start(2));
+        cluster = new ClusterFixture(directory, 3);
+        for (int node = 1; node <= 3; node++) {
+            authority.member(ClusterFixture.id(node)).writeTo(directory.resolve(node + ".pem"));
         }
+        cluster.with((node, builder) -> builder.tls(Tls.pem(directory.resolve(node + ".pem"))))
+                .startAll();
+        stopAndDamage(2);
+        assertRejoined(cluster.start(2));
     }
 
     @Test
     void memberRejoinsWithNothingButItsDirectory() throws Exception {
-        try (var cluster = ClusterFixture.started(directory, 3)) {
-            cluster.queue(2).send("kept");
-            cluster.stop(2);
-            Path segment = cluster.directory(2).resolve("log-000000000001.seg");
-            byte[] bytes = Files.readAllBytes(segment);
-            bytes[12] ^= 1;
-            Files.write(segment, bytes);
-            assertRejoined(cluster, cluster.start(2, builder -> builder));
-        }
+        cluster = ClusterFixture.started(directory, 3);
+        cluster.queue(2).send("kept");
+        cluster.stop(2);
+        Path segment = cluster.directory(2).resolve("log-000000000001.seg");
+        byte[] bytes = Files.readAllBytes(segment);
+        bytes[12] ^= 1;
+        Files.write(segment, bytes);
+        assertRejoined(cluster.start(2, builder -> builder));
     }
 
     @Test
     void startWithoutLeaderFailsAndKeepsTheFiles() throws Exception {
-        try (var cluster = ClusterFixture.started(directory, 3)) {
-            stopAndDamage(cluster, 2);
-            cluster.stop(3);
-            List<String> before = TestFiles.names(cluster.directory(2));
+        cluster = ClusterFixture.started(directory, 3);
+        stopAndDamage(2);
+        cluster.stop(3);
+        List<String> before = TestFiles.names(cluster.directory(2));
 
-            assertThatThrownBy(() -> cluster.start(2))
-                    .isInstanceOf(NodeFailedException.class)
-                    .hasMessageContainingAll("raft-state", "is damaged", "no leader", "start the other members");
-            assertThat(TestFiles.names(cluster.directory(2))).isEqualTo(before);
+        assertThatThrownBy(() -> cluster.start(2))
+                .isInstanceOf(NodeFailedException.class)
+                .hasMessageContainingAll("raft-state", "is damaged", "no leader", "start the other members");
+        assertThat(TestFiles.names(cluster.directory(2))).isEqualTo(before);
 
-            cluster.start(3);
-            cluster.awaitLeader();
-            assertRejoined(cluster, cluster.start(2));
-        }
+        cluster.start(3);
+        cluster.awaitLeader();
+        assertRejoined(cluster.start(2));
     }
 }

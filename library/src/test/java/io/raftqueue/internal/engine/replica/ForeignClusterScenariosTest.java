@@ -8,22 +8,13 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.node.ClusterFixture;
-import io.raftqueue.internal.node.TestTransport;
-import java.nio.file.Path;
+import io.raftqueue.internal.node.ClusterTestBase;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 
 /** When two clusters come into contact, neither may damage the other's data. */
-@Timeout(180)
-class ForeignClusterScenariosTest {
-    private static final Duration TIMEOUT = Duration.ofSeconds(60);
-
-    @TempDir
-    Path directory;
-
+class ForeignClusterScenariosTest extends ClusterTestBase<ClusterFixture> {
     private static void assertKeepsServing(RaftNode node, RaftQueue<String> queue) {
         await().during(Duration.ofMillis(2_500)) // members of the other cluster make contact every second
                 .until(() -> !node.status().failed());
@@ -50,24 +41,17 @@ class ForeignClusterScenariosTest {
     @Test
     @Tag("slow")
     void revivedOldClusterDoesNotHarmCurrentOne() throws Exception {
-        try (var oldCluster = ClusterFixture.started(directory.resolve("past"), 3)) {
-            for (int node = 1; node <= 3; node++) {
-                oldCluster.stop(node);
-            }
-            try (RaftNode node = RaftNode.builder()
-                    .transport(TestTransport.SELECTED)
-                    .id("node01")
-                    .directory(directory.resolve("now"))
-                    .raftAddress(oldCluster.raftAddress(1))
-                    .bootstrap()
-                    .start()) {
-                RaftQueue<String> queue = node.queue("orders", PayloadCodec.string());
-                queue.send("kept");
-                oldCluster.start(2);
-                oldCluster.start(3);
-                await().until(() -> oldCluster.awaitLeader() > 1);
-                assertKeepsServing(node, queue);
-            }
+        cluster = ClusterFixture.started(directory.resolve("past"), 3);
+        cluster.stopAll();
+        try (RaftNode node = outsider("node01", directory.resolve("now"), cluster.raftAddress(1))
+                .bootstrap()
+                .start()) {
+            RaftQueue<String> queue = node.queue("orders", PayloadCodec.string());
+            queue.send("kept");
+            cluster.start(2);
+            cluster.start(3);
+            await().until(() -> cluster.awaitLeader() > 1);
+            assertKeepsServing(node, queue);
         }
     }
 }

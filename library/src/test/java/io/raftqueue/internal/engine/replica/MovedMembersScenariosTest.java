@@ -7,24 +7,14 @@ import io.raftqueue.MemberStatus;
 import io.raftqueue.RaftNode;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.node.ClusterFixture;
-import io.raftqueue.internal.node.TestTransport;
-import java.nio.file.Path;
-import java.time.Duration;
+import io.raftqueue.internal.node.ClusterTestBase;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Members restart with their data directories at different addresses. */
-@Timeout(180)
-class MovedMembersScenariosTest {
-    private static final Duration TIMEOUT = Duration.ofSeconds(60);
-
-    @TempDir
-    Path directory;
-
+class MovedMembersScenariosTest extends ClusterTestBase<ClusterFixture> {
     @Test
     @Tag("deterministic")
     void newHttpAddressAloneIsAnnounced() {
@@ -46,69 +36,58 @@ class MovedMembersScenariosTest {
     void allMembersMoveAndReconnectThroughNewMemberList() throws Exception {
         try (var before = ClusterFixture.started(directory, 3)) {
             before.queue(1).send("kept");
-            for (int node = 1; node <= 3; node++) {
-                before.stop(node);
-            }
+            before.stopAll();
         }
-        try (var after = ClusterFixture.started(directory, 3)) { // the same directories, other ports
-            after.node(1).awaitReady(TIMEOUT);
-            assertThat(after.queue(2).poll()).isEqualTo("kept");
-            awaitRecorded(after, 1, 2, 3);
-        }
+        cluster = ClusterFixture.started(directory, 3); // the same directories, other ports
+        cluster.node(1).awaitReady(TIMEOUT);
+        assertThat(cluster.queue(2).poll()).isEqualTo("kept");
+        awaitRecorded(1, 2, 3);
     }
 
     /** This happens, for example, when container addresses are reassigned. */
     @Test
     @Tag("slow")
     void swappedAddressesSurviveLeaderFailure() throws Exception {
-        try (var cluster = ClusterFixture.started(directory, 3)) {
-            int leader = cluster.awaitLeader();
-            List<Integer> others = new ArrayList<>(List.of(1, 2, 3));
-            others.remove(Integer.valueOf(leader));
-            int one = others.get(0);
-            int other = others.get(1);
-            cluster.queue(leader).send("kept");
-            cluster.stop(one);
-            cluster.stop(other);
-            try (RaftNode first = startAt(cluster.raftAddress(other), cluster, one);
-                    RaftNode second = startAt(cluster.raftAddress(one), cluster, other)) {
-                first.awaitReady(TIMEOUT);
-                second.awaitReady(TIMEOUT);
-                await().until(() -> cluster.raftAddress(other).equals(recorded(second, first.id()))
-                        && cluster.raftAddress(one).equals(recorded(second, second.id())));
-                cluster.kill(leader);
-                first.awaitReady(TIMEOUT);
-                assertThat(second.queue("orders", PayloadCodec.string()).poll()).isEqualTo("kept");
-            }
+        cluster = ClusterFixture.started(directory, 3);
+        int leader = cluster.awaitLeader();
+        List<Integer> others = new ArrayList<>(List.of(1, 2, 3));
+        others.remove(Integer.valueOf(leader));
+        int one = others.get(0);
+        int other = others.get(1);
+        cluster.queue(leader).send("kept");
+        cluster.stop(one);
+        cluster.stop(other);
+        try (RaftNode first = startAt(cluster.raftAddress(other), one);
+                RaftNode second = startAt(cluster.raftAddress(one), other)) {
+            first.awaitReady(TIMEOUT);
+            second.awaitReady(TIMEOUT);
+            await().until(() -> cluster.raftAddress(other).equals(recorded(second, first.id()))
+                    && cluster.raftAddress(one).equals(recorded(second, second.id())));
+            cluster.kill(leader);
+            first.awaitReady(TIMEOUT);
+            assertThat(second.queue("orders", PayloadCodec.string()).poll()).isEqualTo("kept");
         }
     }
 
     @Test
     @Tag("slow")
     void membersWithSwappedAddressesReconnectWithoutThird() throws Exception {
-        try (var cluster = ClusterFixture.started(directory, 3)) {
-            cluster.queue(1).send("kept");
-            for (int node = 1; node <= 3; node++) {
-                cluster.stop(node);
-            }
-            try (RaftNode first = startAt(cluster.raftAddress(2), cluster, 1);
-                    RaftNode second = startAt(cluster.raftAddress(1), cluster, 2)) {
-                first.awaitReady(TIMEOUT);
-                assertThat(second.queue("orders", PayloadCodec.string()).poll()).isEqualTo("kept");
-            }
+        cluster = ClusterFixture.started(directory, 3);
+        cluster.queue(1).send("kept");
+        cluster.stopAll();
+        try (RaftNode first = startAt(cluster.raftAddress(2), 1);
+                RaftNode second = startAt(cluster.raftAddress(1), 2)) {
+            first.awaitReady(TIMEOUT);
+            assertThat(second.queue("orders", PayloadCodec.string()).poll()).isEqualTo("kept");
         }
     }
 
-    private static RaftNode startAt(String address, ClusterFixture cluster, int node) {
-        return RaftNode.builder()
-                .transport(TestTransport.SELECTED)
-                .id(ClusterFixture.id(node))
-                .directory(cluster.directory(node))
-                .raftAddress(address)
+    private RaftNode startAt(String address, int node) {
+        return outsider(ClusterFixture.id(node), cluster.directory(node), address)
                 .start();
     }
 
-    private static void awaitRecorded(ClusterFixture cluster, int... nodes) {
+    private void awaitRecorded(int... nodes) {
         for (int node : nodes) {
             await().until(() -> cluster.raftAddress(node).equals(recorded(cluster.node(1), ClusterFixture.id(node))));
         }

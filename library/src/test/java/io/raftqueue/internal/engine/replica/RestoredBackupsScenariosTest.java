@@ -3,19 +3,16 @@ package io.raftqueue.internal.engine.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftqueue.RaftQueue;
 import io.raftqueue.internal.engine.replica.offline.DataFiles;
 import io.raftqueue.internal.node.ClusterFixture;
+import io.raftqueue.internal.node.ClusterTestBase;
 import io.raftqueue.simulation.TestFiles;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -24,18 +21,11 @@ import org.junit.jupiter.params.provider.CsvSource;
  * still holds the old one. Members that report ready must never diverge.
  */
 @Tag("campaign")
-@Timeout(180)
-class RestoredBackupsScenariosTest {
-    private static final Duration TIMEOUT = Duration.ofSeconds(60);
-
-    @TempDir
-    Path directory;
-
+class RestoredBackupsScenariosTest extends ClusterTestBase<ClusterFixture> {
     private int survivor;
 
     /** Restores two members and leaves them running, with the third one down. */
-    private List<String> restoreTwo(ClusterFixture cluster, boolean survivorWroteSnapshot, int sentAfterwards)
-            throws Exception {
+    private List<String> restoreTwo(boolean survivorWroteSnapshot, int sentAfterwards) throws Exception {
         cluster.queue(1).send("first");
         int leader = cluster.awaitLeader();
         int follower = leader == 1 ? 2 : 1;
@@ -54,9 +44,7 @@ class RestoredBackupsScenariosTest {
             cluster.node(survivor).snapshot().join();
         }
         long term = cluster.node(survivor).status().term();
-        for (int node = 1; node <= 3; node++) {
-            cluster.kill(node);
-        }
+        cluster.killAll();
         for (int node : lost) {
             DataFiles.delete(cluster.directory(node));
             TestFiles.copy(backup(node), cluster.directory(node));
@@ -83,38 +71,31 @@ class RestoredBackupsScenariosTest {
     @CsvSource({"false,0", "false,40", "true,3", "true,40"
     }) // fewer and more messages than the survivor has from the old history
     void lateSurvivorKeepsItsDataAndReportsRemedy(boolean wroteSnapshot, int sentAfterwards) throws Exception {
-        try (var cluster = ClusterFixture.started(directory.resolve("live"), 3)) {
-            restoreTwo(cluster, wroteSnapshot, sentAfterwards);
-            cluster.start(survivor);
-            await().until(() -> cluster.node(survivor).status().failed());
-            assertThat(cluster.node(survivor).status().lastError())
-                    .contains("restored from older copies")
-                    .contains("start this server with an empty one");
-            cluster.queue(cluster.awaitLeader()).send("the others go on");
-        }
+        cluster = ClusterFixture.started(directory.resolve("live"), 3);
+        restoreTwo(wroteSnapshot, sentAfterwards);
+        cluster.start(survivor);
+        await().until(() -> cluster.node(survivor).status().failed());
+        assertThat(cluster.node(survivor).status().lastError())
+                .contains("restored from older copies")
+                .contains("start this server with an empty one");
+        cluster.queue(cluster.awaitLeader()).send("the others go on");
     }
 
     /** Follows the manual: use the survivor and only as many backups as a majority needs. */
     @Test
     void survivorWithOneBackupLosesNothing() throws Exception {
-        try (var cluster = ClusterFixture.started(directory.resolve("live"), 3)) {
-            restoreTwo(cluster, false, 0);
-            int empty = survivor == 1 ? 2 : 1;
-            int copied = 6 - survivor - empty;
-            cluster.kill(empty);
-            cluster.kill(copied);
-            DataFiles.delete(cluster.directory(copied));
-            TestFiles.copy(backup(copied), cluster.directory(copied));
-            DataFiles.delete(cluster.directory(empty));
-            cluster.start(copied);
-            cluster.start(survivor);
-            cluster.start(empty).awaitReady(TIMEOUT);
-            RaftQueue<String> queue = cluster.queue(empty);
-            List<String> received = new ArrayList<>();
-            for (String message = queue.poll(); message != null; message = queue.poll()) {
-                received.add(message);
-            }
-            assertThat(received).hasSize(31).startsWith("first", "old 0").endsWith("old 29");
-        }
+        cluster = ClusterFixture.started(directory.resolve("live"), 3);
+        restoreTwo(false, 0);
+        int empty = survivor == 1 ? 2 : 1;
+        int copied = 6 - survivor - empty;
+        cluster.kill(empty);
+        cluster.kill(copied);
+        DataFiles.delete(cluster.directory(copied));
+        TestFiles.copy(backup(copied), cluster.directory(copied));
+        DataFiles.delete(cluster.directory(empty));
+        cluster.start(copied);
+        cluster.start(survivor);
+        cluster.start(empty).awaitReady(TIMEOUT);
+        assertThat(drained(empty)).hasSize(31).startsWith("first", "old 0").endsWith("old 29");
     }
 }

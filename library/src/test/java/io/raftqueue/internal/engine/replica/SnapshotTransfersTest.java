@@ -114,10 +114,7 @@ class SnapshotTransfersTest {
 
     @Test
     void allTransfersShareOneWindow() {
-        transfers.begin(LAGGING, node.now);
-        for (int responses = 0; responses < 16; responses++) {
-            acknowledgeOldestChunk();
-        }
+        beginAndAcknowledge(16);
         for (int i = 3; i < 15; i++) {
             transfers.begin(addLearner(i), node.now);
         }
@@ -131,10 +128,7 @@ class SnapshotTransfersTest {
 
     @Test
     void lostWindowIsResentOneChunkAtFirst() {
-        transfers.begin(LAGGING, node.now);
-        for (int responses = 0; responses < 4; responses++) {
-            acknowledgeOldestChunk();
-        }
+        beginAndAcknowledge(4);
         int sent = chunks().size();
         node.advance(core, 1_500);
         assertThat(chunks().get(sent).bytes()).hasSize(SnapshotTransfers.PROBE_BYTES);
@@ -160,10 +154,7 @@ class SnapshotTransfersTest {
 
     @Test
     void silentReceiverLeavesTheWindowToOthers() {
-        transfers.begin(LAGGING, node.now);
-        for (int responses = 0; responses < 16; responses++) {
-            acknowledgeOldestChunk();
-        }
+        beginAndAcknowledge(16);
         transfers.begin(addLearner(3), node.now);
         node.runDiskTasks();
         node.advance(core, 1_500);
@@ -172,10 +163,7 @@ class SnapshotTransfersTest {
 
     @Test
     void receiverQueuesOneWindowOfChunks() {
-        transfers.begin(LAGGING, node.now);
-        for (int responses = 0; responses < 10; responses++) {
-            acknowledgeOldestChunk();
-        }
+        beginAndAcknowledge(10);
         IsolatedCore lagging = new IsolatedCore();
         ReplicaCore receiver = startReceiver(lagging);
         assertThat(chunks()).hasSizeGreaterThan(TransferThrottle.MAX_WINDOW);
@@ -200,8 +188,7 @@ class SnapshotTransfersTest {
 
     @Test
     void receiverThatStartsOverGetsTheFirstChunkAgain() {
-        transfers.begin(LAGGING, node.now);
-        acknowledgeOldestChunk();
+        beginAndAcknowledge(1);
         SnapshotChunk first = chunks().get(0);
 
         transfers.onProgress(LAGGING.incarnation(), new SnapshotProgress(first.transferId(), 0, false), node.now);
@@ -213,8 +200,7 @@ class SnapshotTransfersTest {
 
     @Test
     void abandonedTransferIsCleanedUp() {
-        transfers.begin(LAGGING, node.now);
-        acknowledgeOldestChunk();
+        beginAndAcknowledge(1);
         SnapshotChunk first = chunks().get(0);
         IsolatedCore lagging = new IsolatedCore();
         ReplicaCore receiver = startReceiver(lagging);
@@ -250,6 +236,13 @@ class SnapshotTransfersTest {
                 LAGGING.incarnation(),
                 new SnapshotProgress(oldest.transferId(), oldest.offset() + oldest.bytes().length, false),
                 node.now);
+    }
+
+    private void beginAndAcknowledge(int chunks) {
+        transfers.begin(LAGGING, node.now);
+        for (int responses = 0; responses < chunks; responses++) {
+            acknowledgeOldestChunk();
+        }
     }
 
     /** Appends a client's send. */

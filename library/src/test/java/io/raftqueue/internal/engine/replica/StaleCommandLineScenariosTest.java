@@ -7,32 +7,18 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.RaftNode;
 import io.raftqueue.internal.node.ClusterFixture;
+import io.raftqueue.internal.node.ClusterTestBase;
 import java.nio.file.Files;
-import java.nio.file.Path;
-import java.time.Duration;
-import java.util.List;
-import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 
 /**
  * A node restarts as usual, but the cluster no longer matches its command line or its data. The node either becomes
  * ready or reports the problem and the remedy.
  */
 @Tag("campaign")
-@Timeout(180)
-class StaleCommandLineScenariosTest {
-    private static final Duration TIMEOUT = Duration.ofSeconds(60);
-
-    @TempDir
-    Path directory;
-
-    @AutoClose
-    private ClusterFixture cluster;
-
+class StaleCommandLineScenariosTest extends ClusterTestBase<ClusterFixture> {
     @BeforeEach
     void choosePorts() {
         cluster = new ClusterFixture(directory, 5);
@@ -114,9 +100,7 @@ class StaleCommandLineScenariosTest {
     @Test
     void nodeReportsThatPeersFormedAnotherCluster() throws Exception {
         startThreeNodes();
-        for (int node = 1; node <= 3; node++) {
-            cluster.stop(node);
-        }
+        cluster.stopAll();
         wipe(1);
         wipe(2);
         RaftNode newCluster = cluster.bootstrap();
@@ -136,9 +120,7 @@ class StaleCommandLineScenariosTest {
     void survivorReportsWhoseDataIsMissing() throws Exception {
         cluster = ClusterFixture.started(directory, 3);
         awaitVoters(cluster.node(3), 3);
-        for (int node : List.of(1, 2, 3)) {
-            cluster.stop(node);
-        }
+        cluster.stopAll();
         wipe(1);
         wipe(2);
         RaftNode survivor = cluster.start(3);

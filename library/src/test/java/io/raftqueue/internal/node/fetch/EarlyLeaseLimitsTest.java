@@ -10,16 +10,11 @@ import io.raftqueue.internal.base.time.ManualClock;
 import io.raftqueue.internal.engine.replica.call.ClientSession.Submission;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.MessageBody;
-import io.raftqueue.internal.model.command.Result;
 import io.raftqueue.internal.model.command.Subscribe;
 import io.raftqueue.internal.model.command.Subscriber;
-import io.raftqueue.internal.node.EntryReplica;
-import io.raftqueue.internal.node.SingleNodeFixture;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Queue;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -33,39 +28,13 @@ class EarlyLeaseLimitsTest {
     private static final int LARGE_BYTES = 200_000;
 
     private final ManualClock clock = new ManualClock(0);
-    private final Queue<List<Submission>> uncommitted = new ArrayDeque<>();
-    private final Log log = new Log();
+    private final EntryLog log = new EntryLog(clock);
     private final LocalConsumers consumers = new LocalConsumers(
             log,
             clock.newSteppedScheduler(),
             Runnable::run,
             LARGE_BYTES,
             new FetchedBytes(MEMORY_LIMIT, new HeapBudget(1L << 40).share()));
-
-    private final class Log extends EntryReplica {
-        Log() {
-            super(SingleNodeFixture.options(100), EarlyLeaseLimitsTest.this.clock);
-        }
-
-        @Override
-        protected void append(List<Submission> entry) {
-            uncommitted.add(entry);
-        }
-
-        void commit() {
-            applyEntry(uncommitted.remove());
-        }
-
-        void commitAll() {
-            while (!uncommitted.isEmpty()) {
-                commit();
-            }
-        }
-
-        Result applyForOtherMember(Command command) {
-            return apply(command);
-        }
-    }
 
     @Test
     void leaseBehindASmallSendReservesForALargeMessageBeforeIt() {
@@ -87,9 +56,9 @@ class EarlyLeaseLimitsTest {
             submit(new Command.Send("events", body(LARGE_BYTES)));
         });
 
-        List<Submission> entry = uncommitted.remove();
+        List<Submission> entry = log.uncommitted.remove();
         entry.get(0).fail(new NoLeaderException("refused"));
-        uncommitted.add(entry.subList(1, entry.size()));
+        log.uncommitted.add(entry.subList(1, entry.size()));
         log.commitAll();
 
         assertThat(handovers).isNotEmpty();

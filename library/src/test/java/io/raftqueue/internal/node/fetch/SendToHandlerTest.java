@@ -25,14 +25,11 @@ import io.raftqueue.internal.model.command.Subscribe;
 import io.raftqueue.internal.model.command.Subscriber;
 import io.raftqueue.internal.model.protocol.ClientRequest;
 import io.raftqueue.internal.model.protocol.Demand;
-import io.raftqueue.internal.node.EntryReplica;
 import io.raftqueue.internal.node.SingleNodeFixture;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Queue;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -53,8 +50,7 @@ class SendToHandlerTest {
 
     private final NodeOptions options = SingleNodeFixture.options(100);
     private final ManualClock clock = new ManualClock(0);
-    private final Queue<List<Submission>> uncommitted = new ArrayDeque<>();
-    private final Log log = new Log();
+    private final EntryLog log = new EntryLog(clock);
     private final LocalConsumers consumers = new LocalConsumers(
             log,
             clock.newSteppedScheduler(),
@@ -64,25 +60,6 @@ class SendToHandlerTest {
     private final ClientService service =
             new ClientService(log, log, options, clock.newSteppedScheduler(), Runnable::run);
     private long sessions;
-
-    private final class Log extends EntryReplica {
-        Log() {
-            super(options, SendToHandlerTest.this.clock);
-        }
-
-        @Override
-        protected void append(List<Submission> entry) {
-            uncommitted.add(entry);
-        }
-
-        void commit() {
-            applyEntry(uncommitted.remove());
-        }
-
-        Result applyForOtherMember(Command command) {
-            return apply(command);
-        }
-    }
 
     @BeforeEach
     void createQueue() {
@@ -103,7 +80,7 @@ class SendToHandlerTest {
     @MethodSource("sends")
     void everyKindOfSendReachesACallerAfterOneCommit(Command send) {
         var caller = lease("orders");
-        assertThat(uncommitted).as("waiting writes nothing").isEmpty();
+        assertThat(log.uncommitted).as("waiting writes nothing").isEmpty();
 
         submit(send);
 
@@ -222,14 +199,14 @@ class SendToHandlerTest {
     void callerKeepsWaitingIfItsLeaseFindsNothing() {
         var caller = lease("orders");
         submit(SEND);
-        List<Submission> entry = uncommitted.remove();
+        List<Submission> entry = log.uncommitted.remove();
         entry.get(0).fail(new NoLeaderException("refused"));
-        uncommitted.add(entry.subList(1, 2));
+        log.uncommitted.add(entry.subList(1, 2));
 
         log.commit();
 
         assertThat(caller).isNotDone();
-        assertThat(uncommitted).isEmpty();
+        assertThat(log.uncommitted).isEmpty();
         assertThat(consumers.memory.used()).isZero();
         submit(SEND);
         assertThat(commitsUntil(caller)).isEqualTo(1);
@@ -240,11 +217,11 @@ class SendToHandlerTest {
         var caller = lease("orders");
         submit(SEND);
 
-        uncommitted.remove().forEach(call -> call.fail(new NoLeaderException("no leader took it")));
+        log.uncommitted.remove().forEach(call -> call.fail(new NoLeaderException("no leader took it")));
         clock.advance(Duration.ofSeconds(1));
 
         assertThat(caller).isNotDone();
-        assertThat(uncommitted).isEmpty();
+        assertThat(log.uncommitted).isEmpty();
         log.applyForOtherMember(SEND);
         assertThat(commitsUntil(caller)).isEqualTo(1);
     }
@@ -334,7 +311,7 @@ class SendToHandlerTest {
     }
 
     private List<String> uncommittedLeases() {
-        return uncommitted.stream()
+        return log.uncommitted.stream()
                 .flatMap(List::stream)
                 .map(call -> call.command().unwrap())
                 .filter(Lease.class::isInstance)

@@ -101,6 +101,11 @@ class WorkerSettlementsTest {
         assertThat(worker.machine.isQuiescent(task -> false)).isTrue();
     }
 
+    private Task<Message> receiveAndStart(int messages) {
+        worker.receive(worker.messages(1, messages));
+        return worker.startTask();
+    }
+
     /** Stops the worker, and ends its requests. */
     private void stop() {
         worker.report(now -> worker.machine.stop(false, now));
@@ -120,8 +125,7 @@ class WorkerSettlementsTest {
 
     @Test
     void closingMakesOneLastAttemptAtEverySettlement() {
-        worker.receive(worker.messages(1, 3));
-        Task<Message> task = worker.startTask();
+        Task<Message> task = receiveAndStart(3);
         worker.fail(task);
         worker.fail(task);
         worker.succeed(task);
@@ -140,8 +144,7 @@ class WorkerSettlementsTest {
 
     @Test
     void anAbandonedHandlerIsNeitherExtendedNorSettled() {
-        worker.receive(worker.messages(1, 1));
-        Task<Message> task = worker.startTask();
+        Task<Message> task = receiveAndStart(1);
         stop();
         stopWaiting();
         assertThat(worker.actions()).containsExactly("cancel", "interrupt", "abandon", "drained");
@@ -174,8 +177,7 @@ class WorkerSettlementsTest {
 
     @Test
     void anInterruptedHandlerReleasesNothingIfItsQueueAllowsOneDelivery() {
-        worker.receive(worker.messages(1, 1));
-        Task<Message> task = worker.startTask();
+        Task<Message> task = receiveAndStart(1);
         worker.maxDeliveries = 1;
         stop();
         endDrain();
@@ -187,8 +189,7 @@ class WorkerSettlementsTest {
 
     @Test
     void aHandlerThatClosesItsOwnWorkerIsStillSettled() {
-        worker.receive(worker.messages(1, 1));
-        Task<Message> closing = worker.startTask();
+        Task<Message> closing = receiveAndStart(1);
         stop();
         worker.report(now -> worker.machine.endDrain(task -> task == closing, 0, now));
         worker.report(worker.machine::stopWaiting);
@@ -224,8 +225,7 @@ class WorkerSettlementsTest {
 
     @Test
     void aDisconnectedWorkerReleasesWhatItHasNotStartedAndSettlesTheRest() {
-        worker.receive(worker.messages(1, 3));
-        Task<Message> task = worker.startTask();
+        Task<Message> task = receiveAndStart(3);
 
         worker.failLease(Failure.FATAL);
         worker.succeed(task);
@@ -321,8 +321,7 @@ class WorkerSettlementsTest {
 
     @Test
     void aPausedWorkerHoldsBackNoAckAndStartsNoLateResponse() {
-        worker.receive(worker.messages(1, 2));
-        Task<Message> task = worker.startTask();
+        Task<Message> task = receiveAndStart(2);
         worker.succeed(task);
         worker.succeed(task);
         assertThat(worker.actions()).containsExactly("ack 1");
@@ -352,8 +351,7 @@ class WorkerSettlementsTest {
 
     @Test
     void aReplacementSendsTheAcksThatWereStillGathered() {
-        worker.receive(worker.messages(1, 2));
-        Task<Message> task = worker.startTask();
+        Task<Message> task = receiveAndStart(2);
         worker.succeed(task);
         worker.succeed(task);
         assertThat(worker.actions()).containsExactly("ack 1");

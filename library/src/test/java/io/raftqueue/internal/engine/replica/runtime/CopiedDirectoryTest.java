@@ -5,55 +5,41 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.MemberStatus;
 import io.raftqueue.NodeOptions.Begin;
+import io.raftqueue.internal.node.ClusterTestBase;
 import io.raftqueue.simulation.TestFiles;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 
 /** A member's data directory is copied, and a node runs on each copy. */
-@Timeout(180)
-class CopiedDirectoryTest {
-    @TempDir
-    Path directory;
-
+class CopiedDirectoryTest extends ClusterTestBase<ReplicasFixture> {
     @Test
     @Tag("gate")
     void copyIsRejectedAndOriginalKeepsMembership() throws IOException {
-        try (ReplicasFixture cluster = new ReplicasFixture(directory, 3)) {
-            int copied = cluster.follower();
-            String id = cluster.replica(copied).id();
-            cluster.stop(copied);
-            TestFiles.copy(directory.resolve(id), directory.resolve("copy"));
-            cluster.start(copied);
-            await().until(() -> cluster.replica(copied).status().ready());
-            String address = address(cluster, copied, id);
-            RunningReplica copy = ReplicasFixture.start(
-                    "",
-                    directory.resolve("copy"),
-                    new Begin.Restart(),
-                    ReplicasFixture.freeAddresses(1).get(0),
-                    List.of());
-            try {
-                await().untilAsserted(() -> assertThat(copy.status().notReady())
-                        .anySatisfy(reason -> assertThat(reason).contains("or a copy of it")));
-                for (int i = 0; i < 10; i++) {
-                    cluster.send(copied, "m" + i).join();
-                }
-                assertThat(cluster.depth(copied)).isEqualTo(10);
-                await().until(() -> cluster.replica(copied).status().lastLogIndex()
-                        >= copy.status().lastLogIndex() + 10);
-                assertThat(address(cluster, copied, id)).isEqualTo(address);
-            } finally {
-                copy.close();
+        cluster = new ReplicasFixture(directory, 3);
+        int copied = cluster.follower();
+        String id = cluster.replica(copied).id();
+        cluster.stop(copied);
+        TestFiles.copy(directory.resolve(id), directory.resolve("copy"));
+        cluster.start(copied);
+        await().until(() -> cluster.replica(copied).status().ready());
+        String address = address(copied, id);
+        String free = ReplicasFixture.freeAddresses(1).get(0);
+        try (var copy = ReplicasFixture.start("", directory.resolve("copy"), new Begin.Restart(), free, List.of())) {
+            await().untilAsserted(() -> assertThat(copy.status().notReady())
+                    .anySatisfy(reason -> assertThat(reason).contains("or a copy of it")));
+            for (int i = 0; i < 10; i++) {
+                cluster.send(copied, "m" + i).join();
             }
+            assertThat(cluster.depth(copied)).isEqualTo(10);
+            await().until(() -> cluster.replica(copied).status().lastLogIndex()
+                    >= copy.status().lastLogIndex() + 10);
+            assertThat(address(copied, id)).isEqualTo(address);
         }
     }
 
-    private static String address(ReplicasFixture cluster, int via, String id) {
+    private String address(int via, String id) {
         return cluster.replica(via).status().members().stream()
                 .filter(m -> m.id().equals(id))
                 .map(MemberStatus::raftAddress)

@@ -8,8 +8,8 @@ import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.internal.base.time.ManualClock;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.Result;
+import io.raftqueue.internal.node.ClusterTestBase;
 import io.raftqueue.internal.node.LeaderShutdown;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,39 +17,30 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 
 /** A leader that is closed waits for its followers, even if they are slow. */
-@Timeout(180)
-class GracefulShutdownTest {
+class GracefulShutdownTest extends ClusterTestBase<ReplicasFixture> {
     /** Long enough for a shutdown that does not wait to finish first. */
     private static final Duration FOLLOWERS_PAUSE = Duration.ofMillis(300);
 
-    @TempDir
-    Path directory;
-
     @Test
     void closeDrainsCallsAndTransfersLeadership() {
-        try (var cluster = new ReplicasFixture(directory, 3)) {
-            LeaderShutdown.assertGraceful(cluster, leader -> stopWhileFollowersPause(cluster, leader, 500));
+        cluster = new ReplicasFixture(directory, 3);
+        LeaderShutdown.assertGraceful(cluster, leader -> stopWhileFollowersPause(leader, 500));
 
-            List<String> stored = cluster.take(cluster.follower(), 10_000);
-            assertThat(stored)
-                    .endsWith(IntStream.range(0, 500).mapToObj(i -> "m" + i).toArray(String[]::new));
-        }
+        List<String> stored = cluster.take(cluster.follower(), 10_000);
+        assertThat(stored)
+                .endsWith(IntStream.range(0, 500).mapToObj(i -> "m" + i).toArray(String[]::new));
     }
 
     @Test
     @Tag("gate")
     void closeWaitsForTheTransfer() {
-        try (var cluster = new ReplicasFixture(directory, 3)) {
-            LeaderShutdown.assertGraceful(cluster, leader -> stopWhileFollowersPause(cluster, leader, 0));
-        }
+        cluster = new ReplicasFixture(directory, 3);
+        LeaderShutdown.assertGraceful(cluster, leader -> stopWhileFollowersPause(leader, 0));
     }
 
-    private static List<CompletableFuture<Result>> stopWhileFollowersPause(
-            ReplicasFixture cluster, int leader, int sends) {
+    private List<CompletableFuture<Result>> stopWhileFollowersPause(int leader, int sends) {
         var resume = new CompletableFuture<Void>();
         List<CompletableFuture<Result>> calls = new ArrayList<>();
         CompletableFuture<Void> stopped;

@@ -126,7 +126,7 @@ class HostilePeerTest {
             cluster = CoreProbe.membership(replicas.replica(leader).core)
                     .cluster()
                     .id();
-            term = term(replicas, leader);
+            term = replicas.term(leader);
             for (int sent = 0; sent < MESSAGES; ) {
                 int to = 1 + random.nextInt(3);
                 try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), replicas.port(to))) {
@@ -145,14 +145,10 @@ class HostilePeerTest {
             for (int i = 1; i <= 3; i++) {
                 replicas.send(i, "after").join();
                 assertThat(replicas.replica(i).status().failed()).isFalse();
-                assertThat(term(replicas, i)).isEqualTo(term);
+                assertThat(replicas.term(i)).isEqualTo(term);
                 assertThat(replicas.replica(i).status().members()).hasSize(3);
             }
             assertThat(replicas.depth(1)).isEqualTo(6);
         }
-    }
-
-    private static long term(ReplicasFixture replicas, int i) {
-        return Long.parseLong(replicas.replica(i).status().stats().get("term"));
     }
 }

@@ -137,4 +137,8 @@ public final class ReplicasFixture extends ClusterFixture {
         ReplicatedQueueStats stats = replica(i).queueStats(QUEUE);
         return stats == null ? 0 : stats.depth();
     }
+
+    long term(int i) {
+        return Long.parseLong(replica(i).status().stats().get("term"));
+    }
 }

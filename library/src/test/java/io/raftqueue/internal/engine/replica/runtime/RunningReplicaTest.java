@@ -5,6 +5,7 @@ import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.deadl
 import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.submit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assumptions.assumeThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.MemberStatus;
@@ -14,22 +15,36 @@ import io.raftqueue.NodeFigure;
 import io.raftqueue.NodeListener;
 import io.raftqueue.NodeOptions;
 import io.raftqueue.NodeOptions.Begin;
+import io.raftqueue.NodeStatus;
+import io.raftqueue.RaftNode;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.RaftQueueException;
+import io.raftqueue.StorageFullException;
 import io.raftqueue.TestNodes;
 import io.raftqueue.internal.base.heap.HeapBudget;
 import io.raftqueue.internal.base.time.Clock;
+import io.raftqueue.internal.engine.consensus.ConsensusOptions;
 import io.raftqueue.internal.engine.replica.CoreProbe;
 import io.raftqueue.internal.engine.replica.LoggedLines;
 import io.raftqueue.internal.engine.replica.offline.BackupRestore;
 import io.raftqueue.internal.engine.replica.status.ShortageMonitor;
 import io.raftqueue.internal.model.backend.WorkerActivity;
 import io.raftqueue.internal.model.command.Command;
+import io.raftqueue.internal.model.command.CommandCodec;
+import io.raftqueue.internal.model.command.DeliveryCommand;
+import io.raftqueue.internal.model.command.MessageBody;
+import io.raftqueue.internal.model.command.SendingCommand;
 import io.raftqueue.internal.node.TestTransport;
+import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.TestFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
@@ -38,6 +53,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What only a replica on real threads and files does: it passes on options and events, and guards its directory. */
@@ -182,5 +198,119 @@ class RunningReplicaTest {
             await().until(() -> replica.status().failed());
         }
         assertThat(TestFiles.names(directory)).containsExactlyInAnyOrder("LOCK", "notes.txt");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"250, 50", "1000, 200", "30000, 200"})
+    void raftTimeoutsFollowTheOption(long millis, long heartbeatMillis) {
+        Duration timeout = Duration.ofMillis(millis);
+        try (var cluster = new ReplicasFixture(directory, 1, builder -> builder.electionTimeout(timeout))) {
+
+            ConsensusOptions options =
+                    CoreProbe.environment(cluster.replica(1).core).consensus();
+            assertThat(options.electionTimeoutMin()).isEqualTo(timeout);
+            assertThat(options.electionTimeoutMax()).isEqualTo(timeout.multipliedBy(2));
+            assertThat(options.quorumTimeout()).isEqualTo(timeout.multipliedBy(2));
+            assertThat(options.heartbeatInterval()).hasMillis(heartbeatMillis);
+            cluster.queue(1).send("order");
+            assertThat(cluster.queue(1).poll()).isEqualTo("order");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {-1_000, 0, 249, 30_001})
+    void electionTimeoutOutOfRangeIsRejectedByName(long millis) {
+        assertThatThrownBy(() -> RaftNode.builder().electionTimeout(Duration.ofMillis(millis)))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageStartingWith("electionTimeout is ")
+                .hasMessageEndingWith("it must be 250ms to 30s");
+    }
+
+    @Test
+    void queueBuilderPassesTheElectionTimeoutToItsNode() {
+        assertThatThrownBy(() -> RaftQueue.builder(String.class).electionTimeout(Duration.ZERO))
+                .hasMessageStartingWith("electionTimeout is ");
+    }
+
+    private static Set<Thread> nonDaemonThreads() {
+        Set<Thread> threads = new HashSet<>(Thread.getAllStackTraces().keySet());
+        threads.removeIf(Thread::isDaemon);
+        return threads;
+    }
+
+    /** The JVM exits when the main method ends, for example with an exception, even if a node was not closed. */
+    @Test
+    void nodeStartsOnlyDaemonThreads() {
+        Set<Thread> before = nonDaemonThreads();
+        try (RaftNode node = RaftNode.builder()
+                .id("node01")
+                .members(
+                        "node01=" + address,
+                        "node02=localhost:" + FreePorts.one(),
+                        "node03=localhost:" + FreePorts.one())
+                .directory(directory)
+                .start()) {
+            assertThatThrownBy(() -> node.awaitReady(Duration.ofMillis(500))).isInstanceOf(RaftQueueException.class);
+            Set<Thread> now = nonDaemonThreads();
+            now.removeAll(before);
+            assertThat(now).isEmpty();
+        }
+    }
+
+    @Test
+    void nearlyFullDiskRejectsEverySendAndNothingElse() {
+        assumeThat(directory.toFile().getUsableSpace())
+                .as("an empty disk is never nearly full")
+                .isLessThan(directory.toFile().getTotalSpace() / 100 * 98);
+        List<String> problems = new CopyOnWriteArrayList<>();
+        var options = new NodeOptions(
+                "node01",
+                directory,
+                new Begin.Standalone(),
+                address,
+                null,
+                "",
+                Duration.ofSeconds(20),
+                1_000,
+                4_000,
+                Long.MAX_VALUE,
+                true,
+                false,
+                List.of(new NodeListener() {
+                    @Override
+                    public void diskTrouble(String description) {
+                        problems.add(description);
+                    }
+                }));
+        var body = new MessageBody(new byte[9], "text/plain", Map.of(), 1, null);
+        var delivery = new DeliveryCommand.Delivery(1, 1);
+        List<Command> sends = List.of(
+                new Command.Send("q", body),
+                new Command.SendAll("q", List.of(body)),
+                new SendingCommand.SendEach("q", List.of(new SendingCommand.OutgoingMessage(body, -1, -1))),
+                new SendingCommand.AckAndSend("q", 1, delivery, List.of(new SendingCommand.TargetedSend("q", body))));
+        try (Replica replica = Replica.start(
+                options,
+                new TransportChoice(TestTransport.SELECTED, null),
+                Timing.DEFAULT,
+                HeapBudget.ofThisProcess(),
+                0)) {
+            assertThat(submit(replica, new Command.Purge("q"))).succeedsWithin(Duration.ofSeconds(20));
+            await().until(() -> replica.formatLevel() == CommandCodec.LEVEL);
+            assertThat(sends)
+                    .allSatisfy(send -> assertThat(submit(replica, send))
+                            .failsWithin(Duration.ofSeconds(20))
+                            .withThrowableThat()
+                            .withCauseInstanceOf(StorageFullException.class)
+                            .withMessageContaining("not stored: nearly full disks: node01."));
+            await().untilAsserted(() -> assertThat(problems)
+                    .singleElement()
+                    .asString()
+                    .contains("while the leader or a majority has too little"));
+            NodeStatus status = replica.status();
+            assertThat(status.ready()).as("receives still work").isTrue();
+            assertThat(status.sendsRefused()).isEqualTo("nearly full disks: node01");
+            assertThat(status.figures()).containsEntry(NodeFigure.SENDS_REFUSED.key(), 1.0);
+        }
     }
 }
