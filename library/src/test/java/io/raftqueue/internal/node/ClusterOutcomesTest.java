@@ -19,62 +19,54 @@ import io.raftqueue.internal.engine.queue.QueueState;
 import io.raftqueue.internal.model.spi.InternalNode;
 import io.raftqueue.testing.TestClock;
 import java.io.ByteArrayOutputStream;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Outcomes on real members, with their logs and snapshots. */
 @Tag("gate")
-@Timeout(180)
-class ClusterOutcomesTest {
+class ClusterOutcomesTest extends ClusterTestBase<ClusterFixture> {
     private static final Duration LONG = Duration.ofMinutes(2);
 
     @Test
-    void waitsSurviveAFailoverAndResultsARestart(@TempDir Path directory) throws InterruptedException {
-        try (ClusterFixture cluster = ClusterFixture.started(directory, 3)) {
-            int leader = cluster.awaitLeader();
-            int follower = cluster.follower();
-            RaftQueue<String> queue = cluster.awaitQueue(follower);
-            queue.changeSettings(Map.of("keepOutcomes", "1h"));
-            long id = queue.send("job");
-            await().until(() -> recordedLimits(cluster, follower) == 3);
-            HttpAdapter first = Loopback.serve(cluster.node(leader));
-            try (HttpAdapter second = Loopback.serve(cluster.node(follower));
-                    RaftQueueClient client = Loopback.connect(first.address(), second.address())) {
-                RaftQueue<String> remote = client.queue(queue.name(), PayloadCodec.string());
-                List<CompletableFuture<MessageOutcome>> waits =
-                        List.of(remote.outcomeAsync(id, LONG), queue.outcomeAsync(id, LONG));
-                assertThat(remote.outcome(id).state()).isEqualTo(State.READY);
-                cluster.kill(leader);
-                Delivery<String> job = queue.withTimeout(LONG).lease();
-                job.setResult(42);
-                job.ack();
-                assertThat(waits).map(each -> each.join().result(Integer.class)).containsExactly(42, 42);
-            } finally {
-                first.close();
-            }
-            cluster.node(follower).snapshot().join();
-            cluster.stop(follower);
-            cluster.start(leader);
-            cluster.start(follower);
-            for (int node : List.of(leader, follower)) {
-                assertThat(cluster.awaitQueue(node)
-                                .withTimeout(LONG)
-                                .outcome(id)
-                                .result(Integer.class))
-                        .isEqualTo(42);
-            }
+    void waitsSurviveAFailoverAndResultsARestart() throws InterruptedException {
+        cluster = ClusterFixture.started(directory, 3);
+        int leader = cluster.awaitLeader();
+        int follower = cluster.follower();
+        RaftQueue<String> queue = cluster.awaitQueue(follower);
+        queue.changeSettings(Map.of("keepOutcomes", "1h"));
+        long id = queue.send("job");
+        await().until(() -> recordedLimits(follower) == 3);
+        HttpAdapter first = Loopback.serve(cluster.node(leader));
+        try (HttpAdapter second = Loopback.serve(cluster.node(follower));
+                RaftQueueClient client = Loopback.connect(first.address(), second.address())) {
+            RaftQueue<String> remote = client.queue(queue.name(), PayloadCodec.string());
+            List<CompletableFuture<MessageOutcome>> waits =
+                    List.of(remote.outcomeAsync(id, LONG), queue.outcomeAsync(id, LONG));
+            assertThat(remote.outcome(id).state()).isEqualTo(State.READY);
+            cluster.kill(leader);
+            Delivery<String> job = queue.withTimeout(LONG).lease();
+            job.setResult(42);
+            job.ack();
+            assertThat(waits).map(each -> each.join().result(Integer.class)).containsExactly(42, 42);
+        } finally {
+            first.close();
+        }
+        cluster.node(follower).snapshot().join();
+        cluster.stop(follower);
+        cluster.start(leader);
+        cluster.start(follower);
+        for (int node : List.of(leader, follower)) {
+            assertThat(cluster.awaitQueue(node).withTimeout(LONG).outcome(id).result(Integer.class))
+                    .isEqualTo(42);
         }
     }
 
     @Test
-    void nearlyFullDiskAcknowledgesWithoutTheResult(@TempDir Path directory) throws InterruptedException {
+    void nearlyFullDiskAcknowledgesWithoutTheResult() throws InterruptedException {
         assumeThat(directory.toFile().getUsableSpace())
                 .as("an empty disk is never nearly full")
                 .isLessThan(directory.toFile().getTotalSpace() / 100 * 98);
@@ -107,7 +99,7 @@ class ClusterOutcomesTest {
     }
 
     /** Returns how many members have recorded their limit for outcomes, according to the state of this one. */
-    private static long recordedLimits(ClusterFixture cluster, int node) {
+    private long recordedLimits(int node) {
         var snapshot = new ByteArrayOutputStream();
         ((HostNode) cluster.backend(node)).state().join().writeTo((bytes, count) -> snapshot.write(bytes, 0, count));
         return QueueState.restore(snapshot.toByteArray())

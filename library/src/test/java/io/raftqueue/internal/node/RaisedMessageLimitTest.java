@@ -8,7 +8,7 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.node.SingleNodeFixture.AccessMode;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -17,13 +17,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** A client receives a backlog although its limit for one message exceeds a server's limit for a fetch of several. */
 @Timeout(60)
 class RaisedMessageLimitTest {
+    @AutoClose
     private final SingleNodeFixture fixture = new SingleNodeFixture(AccessMode.CLIENT, 64 << 20, 8 << 20);
-    private final RaftQueue<byte[]> jobs = fixture.queue("jobs", PayloadCodec.bytes());
 
-    @AfterEach
-    void close() {
-        fixture.close();
-    }
+    private final RaftQueue<byte[]> jobs = fixture.queue("jobs", PayloadCodec.bytes());
 
     private void send(int messages, int bytes) {
         for (int i = 0; i < messages; i++) {

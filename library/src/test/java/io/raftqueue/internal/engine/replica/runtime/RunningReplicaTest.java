@@ -205,7 +205,6 @@ class RunningReplicaTest {
     void raftTimeoutsFollowTheOption(long millis, long heartbeatMillis) {
         Duration timeout = Duration.ofMillis(millis);
         try (var cluster = new ReplicasFixture(directory, 1, builder -> builder.electionTimeout(timeout))) {
-
             ConsensusOptions options =
                     CoreProbe.environment(cluster.replica(1).core).consensus();
             assertThat(options.electionTimeoutMin()).isEqualTo(timeout);
