@@ -70,7 +70,6 @@ public final class NodeClient {
         this.tls = tls;
     }
 
-    /** Avoids the library's thread factories, which would initialize logging that a command does not need. */
     private static ScheduledExecutorService timer() {
         var timer = new ScheduledThreadPoolExecutor(1, DaemonThreads.named("request-deadlines"));
         timer.setRemoveOnCancelPolicy(true);
