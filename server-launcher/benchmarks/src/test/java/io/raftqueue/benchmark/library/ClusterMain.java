@@ -48,10 +48,6 @@ final class ClusterMain {
     private String execute(String[] command) throws InterruptedException {
         return switch (command[0]) {
             case "ready" -> "ready";
-            case "close" -> {
-                nodes.forEach(RaftNode::close);
-                yield "closed";
-            }
             case "fill" -> fill(Long.parseLong(command[1]), Integer.parseInt(command[2]), Integer.parseInt(command[3]));
             case "send" ->
                 send(

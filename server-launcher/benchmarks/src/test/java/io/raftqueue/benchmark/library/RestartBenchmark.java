@@ -51,7 +51,7 @@ final class RestartBenchmark {
                     cluster.request("heap"),
                     Processes.sizeOf(directory.resolve("node0")) / 1_000_000);
             for (int round = 0; round < ROUNDS; round++) {
-                cluster.kill();
+                cluster.close();
                 boolean cold = dropPageCache();
                 long startNanos = System.nanoTime();
                 cluster = ClusterProcess.cluster(directory, ports);
@@ -66,7 +66,6 @@ final class RestartBenchmark {
                         secondsSince(startNanos));
             }
             System.out.printf("the oldest, from disk: take %s%n", cluster.load("take 100000 64"));
-            cluster.stop();
         } finally {
             cluster.close();
         }

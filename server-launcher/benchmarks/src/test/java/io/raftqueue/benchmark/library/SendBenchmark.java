@@ -1,6 +1,5 @@
 package io.raftqueue.benchmark.library;
 
-import static io.raftqueue.benchmark.InterleavedComparison.ROUNDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.RaftQueue;
@@ -9,9 +8,6 @@ import io.raftqueue.benchmark.Load;
 import io.raftqueue.codec.PayloadCodec;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jgroups.raft.RaftHandle;
@@ -38,29 +34,13 @@ final class SendBenchmark {
                 var raftQueue = new ThreeNodes(directory.resolve("ours"))) {
             RaftHandle handle = stock.awaitLeader(Duration.ofSeconds(30));
             RaftQueue<byte[]> leader = raftQueue.leader().queue("default", PayloadCodec.bytes());
-            RaftQueue<byte[]> follower = raftQueue.follower().queue("default", PayloadCodec.bytes());
             for (int window : new int[] {1, 64, 256}) {
                 int count = window == 1 ? 2_000 : 60_000;
-                List<Double> ratios = new ArrayList<>();
-                run(window, count, () -> StockEngine.append(handle, PAYLOAD));
-                run(window, count, () -> leader.sendAsync(PAYLOAD));
-                run(window, count, () -> follower.sendAsync(PAYLOAD));
-                for (int round = 0; round < ROUNDS; round++) {
+                InterleavedComparison.compareWith("bare engine", turns -> {
                     double baseline = run(window, count, () -> StockEngine.append(handle, PAYLOAD));
-                    double onLeader = run(window, count, () -> leader.sendAsync(PAYLOAD));
-                    double onFollower = run(window, count, () -> follower.sendAsync(PAYLOAD));
-                    ratios.add(onLeader / baseline);
-                    System.out.printf(
-                            Locale.ROOT,
-                            "in flight %3d: bare engine %7.0f/s, queue on leader %7.0f/s (%.2f x), on follower %7.0f/s%n",
-                            window,
-                            baseline,
-                            onLeader,
-                            onLeader / baseline,
-                            onFollower);
-                }
-                double median = InterleavedComparison.median(ratios);
-                System.out.printf(Locale.ROOT, "in flight %3d: median ratio %.2f%n", window, median);
+                    double ours = run(window, count, () -> leader.sendAsync(PAYLOAD));
+                    turns.addSample("sends/s, " + window + " in flight", ours, baseline);
+                });
             }
             assertThat(leader.size()).isPositive();
         }

@@ -55,7 +55,6 @@ final class SpaceBenchmark {
             await().atMost(TIMEOUT).until(() -> largest() <= 128 * MIB);
             report("all but one old one taken", directories());
             assertThat(cluster.load("take 1 1 old").calls()).isEqualTo(1);
-            cluster.stop();
         }
     }
 

@@ -36,10 +36,6 @@ final class ThreeNodes implements AutoCloseable {
         return cluster.node(cluster.awaitLeader());
     }
 
-    RaftNode follower() {
-        return cluster.node(cluster.follower());
-    }
-
     @Override
     public void close() {
         cluster.close();

@@ -12,7 +12,7 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.base.heap.JvmHeap;
 import io.raftqueue.internal.engine.log.BackupReader;
 import io.raftqueue.simulation.ChildJvm;
-import java.io.File;
+import io.raftqueue.system.harness.Processes;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -28,7 +28,6 @@ import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -223,9 +222,7 @@ final class WideBacklogBenchmark {
         }
 
         private void report(String step) {
-            long disk = Stream.of(directory.resolve("data").toFile().listFiles())
-                    .mapToLong(File::length)
-                    .sum();
+            long disk = Processes.sizeOf(directory.resolve("data"));
             System.out.printf(
                     Locale.ROOT,
                     "%s, %,d messages, %s: %.1f s; %d MiB of live heap, %,d MiB on disk%n",

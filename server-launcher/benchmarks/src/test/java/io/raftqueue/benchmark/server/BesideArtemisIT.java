@@ -6,7 +6,6 @@ import io.raftqueue.benchmark.server.EmbeddedQueue.Worker;
 import io.raftqueue.benchmark.server.Workloads.Latency;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -54,22 +53,12 @@ final class BesideArtemisIT {
     @TempDir
     Path directory;
 
-    @Test
-    @Timeout(value = 30, unit = TimeUnit.MINUTES)
-    void onOwnDisk() throws Exception {
-        compare(Duration.ZERO);
-    }
-
     /** Each fsync takes 2 ms longer, as on a cloud disk. */
     @Test
     @Timeout(value = 30, unit = TimeUnit.MINUTES)
     void onSlowDisk() throws Exception {
-        compare(Duration.ofMillis(2));
-    }
-
-    private void compare(Duration fsyncDelay) throws Exception {
         var table = new BestPeerTable();
-        try (var launcher = new EmbeddedLauncher(directory, fsyncDelay)) {
+        try (var launcher = new EmbeddedLauncher(directory)) {
             if (isAnySelected(EmbeddedLauncher.START, IDLE_CPU, IDLE_WAKE_UPS)) {
                 compareIdle(launcher, table);
             }

@@ -1,6 +1,7 @@
 package io.raftqueue.benchmark.server;
 
 import static io.raftqueue.benchmark.server.BestPeerTable.OURS;
+import static io.raftqueue.benchmark.server.EmbeddedLauncher.FSYNC_DELAY;
 import static io.raftqueue.benchmark.server.JobLoad.FULL_SPEED;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -34,7 +35,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("benchmark")
 @Timeout(value = 2, unit = TimeUnit.HOURS)
 final class BesideJobsIT {
-    private static final Duration FSYNC_DELAY = Duration.ofMillis(2);
     private static final String DB_SCHEDULER = "db-scheduler";
     private static final int PACED = 500;
 
@@ -48,7 +48,7 @@ final class BesideJobsIT {
     void onOneNode() throws Exception {
         List<String> systems = new ArrayList<>(EmbeddedLauncher.SYSTEMS);
         systems.add(DB_SCHEDULER);
-        try (var launcher = new EmbeddedLauncher(directory, FSYNC_DELAY)) {
+        try (var launcher = new EmbeddedLauncher(directory)) {
             for (String name : turns(systems)) {
                 if (name.equals(DB_SCHEDULER)) {
                     measureDbScheduler();

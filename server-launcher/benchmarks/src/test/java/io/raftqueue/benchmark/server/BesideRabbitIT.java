@@ -55,24 +55,18 @@ final class BesideRabbitIT {
             new Case(
                     "handled/s, 8 handlers, 20 ms away",
                     system -> system.handledPerSecond(20, EIGHT, Duration.ZERO, 30_000)),
-            new Case("p50 us, send to handler", system -> system.sendToHandlerMicros(MANY)),
+            latency("p50 us, send to handler", 0, 1, MANY, 500),
             new Case("MB/s, 256 KiB sends", system -> system.megabytesPerSecond(256 << 10, 32)));
 
     private static final List<Case> SLOW_DISK_CASES = List.of(
             new Case("slow disk: sends/s, 1 in flight", system -> system.sendsPerSecond(1)),
             new Case("slow disk: sends/s, 256 in flight", system -> system.sendsPerSecond(256)),
-            new Case("slow disk: p50 us, send to handler", system -> system.sendToHandlerMicros(MANY)));
+            latency("slow disk: p50 us, send to handler", 0, 1, MANY, 500));
 
     private static final List<Case> SERVICE_CASES = List.of(
-            new Case(
-                    "p50 us, 50 queues, 200/s",
-                    system -> system.sendToHandler(2, 50, ONE, 200).p50Micros()),
-            new Case(
-                    "p50 us, 1 pipelined handler, 500/s",
-                    system -> system.sendToHandler(2, 1, PIPELINED, 500).p50Micros()),
-            new Case(
-                    "p50 us, 8 handlers, 5,000/s",
-                    system -> system.sendToHandler(2, 1, EIGHT, 5_000).p50Micros()),
+            latency("p50 us, 50 queues, 200/s", 2, 50, ONE, 200),
+            latency("p50 us, 1 pipelined handler, 500/s", 2, 1, PIPELINED, 500),
+            latency("p50 us, 8 handlers, 5,000/s", 2, 1, EIGHT, 5_000),
             new Case(
                     "handled/s, 1 handler of 5 ms",
                     system -> system.handledPerSecond(2, BLOCKING, Duration.ofMillis(5), 500)),
@@ -88,16 +82,19 @@ final class BesideRabbitIT {
             new Case("sends/s, 1 KiB to 50 queues", system -> system.sendsPerSecondToMany(2, 50, 1 << 10, 256)));
 
     static final List<Case> EMBEDDED_CASES = List.of(
-            new Case(
-                    "p50 us, send to handler, 100/s",
-                    system -> system.sendToHandler(0, 1, EIGHT, 100).p50Micros()),
-            new Case(
-                    "p50 us, send to handler, 2,000/s",
-                    system -> system.sendToHandler(0, 1, EIGHT, 2_000).p50Micros()),
+            latency("p50 us, send to handler, 100/s", 0, 1, EIGHT, 100),
+            latency("p50 us, send to handler, 2,000/s", 0, 1, EIGHT, 2_000),
             new Case("sends/s, 1 in flight", system -> system.sendsPerSecond(1)),
             new Case("sends/s, 16 threads", system -> system.fleetSendsPerSecond(16)),
             new Case("sends/s, 256 in flight", system -> system.sendsPerSecond(256)),
             new Case("handled/s, 8 handlers", system -> system.handledPerSecond(0, EIGHT, Duration.ZERO, 40_000)));
+
+    private static Case latency(String label, int delayMillis, int queues, Handlers handlers, int perSecond) {
+        return new Case(
+                label,
+                system -> system.sendToHandler(delayMillis, queues, handlers, perSecond)
+                        .p50Micros());
+    }
 
     private static Case inOrder(String label, Order order, int backlog) {
         return new Case(

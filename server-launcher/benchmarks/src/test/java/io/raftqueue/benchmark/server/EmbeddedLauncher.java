@@ -27,17 +27,16 @@ final class EmbeddedLauncher implements AutoCloseable {
 
     static final List<String> SYSTEMS =
             Stream.concat(Stream.of(OURS), JOURNALS.stream()).toList();
+    static final Duration FSYNC_DELAY = Duration.ofMillis(2);
     static final Row START = Row.cost("JVM start to first ack", " s");
 
     private final List<ProcessGroup> running = new ArrayList<>();
     private final Path directory;
-    private final Duration fsyncDelay;
     private final long fsyncNanos;
 
-    EmbeddedLauncher(Path directory, Duration fsyncDelay) throws IOException {
+    EmbeddedLauncher(Path directory) throws IOException {
         this.directory = directory;
-        this.fsyncDelay = fsyncDelay;
-        fsyncNanos = medianFsyncNanos() + fsyncDelay.toNanos();
+        fsyncNanos = medianFsyncNanos() + FSYNC_DELAY.toNanos();
         EmbeddedArtemis.extractNativeLibrary(directory);
     }
 
@@ -57,7 +56,7 @@ final class EmbeddedLauncher implements AutoCloseable {
     /** Returns as soon as the process exists. */
     EmbeddedSystem start(String name) throws IOException {
         Path home = Files.createTempDirectory(directory, name);
-        FaultyDisk disk = FaultyDisk.below(home, directory).slowFsync(fsyncDelay);
+        FaultyDisk disk = FaultyDisk.below(home, directory).slowFsync(FSYNC_DELAY);
         var group = new ProcessGroup(home, disk.environment());
         running.add(group);
         return new EmbeddedSystem(name, launch(group, name), disk, fsyncNanos);

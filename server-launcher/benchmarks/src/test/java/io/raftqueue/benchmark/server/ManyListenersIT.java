@@ -1,7 +1,5 @@
 package io.raftqueue.benchmark.server;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.Tls;
 import io.raftqueue.benchmark.InterleavedComparison;
@@ -9,7 +7,8 @@ import io.raftqueue.benchmark.server.BrokerClient.Handlers;
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.Prerequisites;
 import io.raftqueue.simulation.ReverseProxy;
-import java.nio.charset.StandardCharsets;
+import io.raftqueue.simulation.SystemCommand;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -109,16 +108,12 @@ final class ManyListenersIT {
                 .collect(Collectors.joining("\n"));
     }
 
-    private Path createCertificate() throws Exception {
+    private Path createCertificate() throws IOException {
+        String file = directory.resolve("proxy.pem").toString();
         List<String> command = new ArrayList<>(List.of(Prerequisites.executable("openssl"), "req", "-x509", "-nodes"));
-        Collections.addAll(command, "-newkey", "rsa:2048", "-keyout", "proxy.pem.key", "-out", "proxy.pem");
+        Collections.addAll(command, "-newkey", "rsa:2048", "-keyout", file + ".key", "-out", file);
         Collections.addAll(command, "-subj", "/CN=proxy", "-addext", "subjectAltName=IP:127.0.0.1");
-        Process openssl = new ProcessBuilder(command)
-                .directory(directory.toFile())
-                .redirectErrorStream(true)
-                .start();
-        String output = new String(openssl.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertThat(openssl.waitFor()).as(output).isZero();
-        return directory.resolve("proxy.pem");
+        SystemCommand.run(command);
+        return Path.of(file);
     }
 }

@@ -4,11 +4,8 @@ import io.nats.client.Connection;
 import io.nats.client.JetStream;
 import io.nats.client.JetStreamApiException;
 import io.nats.client.JetStreamManagement;
-import io.nats.client.MessageConsumer;
 import io.nats.client.Nats;
 import io.nats.client.Options;
-import io.nats.client.api.AckPolicy;
-import io.nats.client.api.ConsumerConfiguration;
 import io.nats.client.api.RetentionPolicy;
 import io.nats.client.api.StorageType;
 import io.nats.client.api.StreamConfiguration;
@@ -16,11 +13,9 @@ import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/** A client of a JetStream work queue with three replicas on disk. Its one consumer thread runs the handler. */
+/** A client of a JetStream work queue with three replicas on disk. */
 final class NatsClient implements BrokerClient {
     private static final String STREAM = "benchmark";
-    private static final String CONSUMER = "worker";
-    private static final int MAX_UNACKNOWLEDGED = 10_000;
 
     private final Connection connection;
     private final JetStream stream;
@@ -58,31 +53,8 @@ final class NatsClient implements BrokerClient {
     }
 
     @Override
-    public AutoCloseable consume(String queue, Handlers handlers, Consumer<byte[]> handler) throws IOException {
-        if (!queue.equals(QUEUE)) {
-            throw new IllegalArgumentException("the stream has only the queue " + QUEUE);
-        }
-        var configuration = ConsumerConfiguration.builder()
-                .durable(CONSUMER)
-                .ackPolicy(AckPolicy.Explicit)
-                .maxAckPending(MAX_UNACKNOWLEDGED)
-                .build();
-        try {
-            MessageConsumer consumer = connection
-                    .getStreamContext(STREAM)
-                    .createOrUpdateConsumer(configuration)
-                    .consume(message -> {
-                        handler.accept(message.getData());
-                        message.ack();
-                    });
-            return () -> {
-                consumer.stop();
-                consumer.close();
-                management.deleteConsumer(STREAM, CONSUMER);
-            };
-        } catch (JetStreamApiException e) {
-            throw new IOException(e);
-        }
+    public AutoCloseable consume(String queue, Handlers handlers, Consumer<byte[]> handler) {
+        throw new UnsupportedOperationException("only sends are compared");
     }
 
     /** Purges the only queue. */

@@ -33,7 +33,6 @@ import java.util.stream.IntStream;
 final class Workloads implements AutoCloseable {
     private static final long NANOS = TimeUnit.MILLISECONDS.toNanos(Integer.getInteger("benchmark.millis", 1_500));
     private static final int SMALL = 100;
-    private static final int PACED_PER_SECOND = 500;
 
     /** Latencies count from this time on, when the workers are in a steady state. */
     private static final long LEAD_IN_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
@@ -194,11 +193,6 @@ final class Workloads implements AutoCloseable {
         }
         purge(queues);
         return rate;
-    }
-
-    /** Sends at a fixed rate, and returns the median time from the call to the start of the handler. */
-    double sendToHandlerMicros(Handlers handlers) throws Exception {
-        return sendToHandler(0, 1, handlers, PACED_PER_SECOND).p50Micros();
     }
 
     /** Sends at a fixed rate to the queues in turn. */
