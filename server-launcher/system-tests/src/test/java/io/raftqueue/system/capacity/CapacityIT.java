@@ -65,33 +65,6 @@ class CapacityIT {
 
     @Test
     @Tag("slow")
-    void aFullDiskIsDrainedUnevenly() throws Exception {
-        assertKeepsInvariantsAtLimit(
-                "DISK_MB=600 MAX_MB=900 QUEUES=2 MESSAGE_BYTES=10000 BATCH=40 REJECTED_IN_DRAIN=35");
-    }
-
-    @Test
-    @Tag("slow")
-    void aPurgeFreesAFullDisk() throws Exception {
-        assertKeepsInvariantsAtLimit(
-                "DISK_MB=300 MAX_MB=600 QUEUES=6 MESSAGE_BYTES=300000 BATCH=1 UNEVEN_DRAIN=90 PURGED=80");
-    }
-
-    @Test
-    @Tag("slow")
-    void aDeadLetterQueueFillsTheDiskAndIsRedriven() throws Exception {
-        assertKeepsInvariantsAtLimit(
-                "DISK_MB=250 MAX_MB=600 MESSAGE_BYTES=100000 BATCH=4 CONSUMED=100 REJECTS=1 DEAD_LETTER_QUEUE=1");
-    }
-
-    @Test
-    @Tag("slow")
-    void keysFillTheSmallHeapOfAnEmbeddedNode() throws Exception {
-        assertKeepsInvariantsAtLimit("MAX_HEAP_MB=16 KEYED=1 BATCH=100");
-    }
-
-    @Test
-    @Tag("slow")
     void plainMessagesWaitInManyQueuesBesideABusyOne() throws Exception {
         assertThat(assertKeepsInvariants(
                                 "QUEUES=8000 BATCH=1 MESSAGE_BYTES=2000 BUSY_FACTOR=6 MAX_MB=450 MAX_CALLS=32000 WIDE_QUEUES=1000")
@@ -100,48 +73,58 @@ class CapacityIT {
                 .isFalse();
     }
 
-    @Test
+    @ParameterizedTest
     @Tag("slow")
-    void filteredSubscribersHoldSmallMessages() throws Exception {
-        assertKeepsInvariants("SUBSCRIBERS=100 TYPES=2 MAX_COPIES=1500000");
-    }
-
-    @Test
-    @Tag("slow")
-    void oneOldEventWaitsInEachSubscriber() throws Exception {
-        assertKeepsInvariants("SUBSCRIBERS=30 DELAYED=1000000 CONSUMED=100 MESSAGE_BYTES=65536 BATCH=8 MAX_MB=300");
-    }
-
-    @Test
-    @Tag("slow")
-    void smallUsersOutlastHundredsOfLargeQueuesThatHaveTakenAllTheirRoom() throws Exception {
-        assertKeepsInvariantsAtLimit(
+    @ValueSource(
+            strings = {
+                // A full disk is drained unevenly.
+                "DISK_MB=600 MAX_MB=900 QUEUES=2 MESSAGE_BYTES=10000 BATCH=40 REJECTED_IN_DRAIN=35",
+                // A purge frees a full disk.
+                "DISK_MB=300 MAX_MB=600 QUEUES=6 MESSAGE_BYTES=300000 BATCH=1 UNEVEN_DRAIN=90 PURGED=80",
+                // A dead-letter queue fills the disk and is redriven.
+                "DISK_MB=250 MAX_MB=600 MESSAGE_BYTES=100000 BATCH=4 CONSUMED=100 REJECTS=1 DEAD_LETTER_QUEUE=1",
+                // Keys fill the small heap of an embedded node.
+                "MAX_HEAP_MB=16 KEYED=1 BATCH=100",
+                // Small users outlast hundreds of large queues that have taken all their room.
                 "HEAP_MB=256 BALLAST=68 G1=1 STRICT_QUEUES=1 CONSUMED=20 HEALTHY_KEYS=217 MAX_COPIES=200000 TENANTS=3"
-                        + " GROUPS=738573 MESSAGE_BYTES=117 BATCH=17912 WORKER_NAMES=8381 DELAYED=1 STORES_RESULTS=2 REPORTS_PROGRESS=2");
+                        + " GROUPS=738573 MESSAGE_BYTES=117 BATCH=17912 WORKER_NAMES=8381 DELAYED=1 STORES_RESULTS=2 REPORTS_PROGRESS=2",
+                // The keys of one tenant fill the heap.
+                "BALLAST=66 TENANTS=1 KEYED=1 CONSUMED=100",
+                // The smallest of three heaps sets the limit.
+                "NODES=3 BALLAST=66 NAMED=1 KEYED=1 MAX_COPIES=50000",
+                // Thousands of tenants are refused by a topic.
+                "BALLAST=66 CONSUMED=20 MAX_COPIES=42857 SUBSCRIBERS=100 TYPES=2 TENANTS=67598 GROUPS=2038 NAMED=1 ACKS=1 REJECTS=5",
+                // Messages of all kinds fill the heap without ballast.
+                "G1=1 QUEUES=4 MAX_COPIES=3000000 MAX_MB=1000 MAX_CALLS=100000 KEYED=1 NAMED=2 PRIORITIZED=4 DELAYED=6"
+                        + " GROUPS=1000000 CONSUMED=10 ACKS=1 FAILS=1 REJECTS=1 HANGS=2 FORWARDS=1 STORES_RESULTS=1 CROWD_FIRST=1 POLLING=11000"
+            })
+    void aWorkloadThatIsRefusedKeepsAllInvariants(String shape) throws Exception {
+        assertKeepsInvariantsAtLimit(shape);
     }
 
-    @Test
+    @ParameterizedTest
     @Tag("slow")
-    void oneClientLeasesLargeHeadersFromManySubscribersAndCancelsTheJobs() throws Exception {
-        assertKeepsInvariants("SUBSCRIBERS=48 HEADER_BYTES=57000 CONSUMED=100 IS_CANCELLED=1");
-    }
-
-    @Test
-    @Tag("slow")
-    void theKeysOfOneTenantFillTheHeap() throws Exception {
-        assertKeepsInvariantsAtLimit("BALLAST=66 TENANTS=1 KEYED=1 CONSUMED=100");
-    }
-
-    @Test
-    @Tag("slow")
-    void theSmallestOfThreeHeapsSetsTheLimit() throws Exception {
-        assertKeepsInvariantsAtLimit("NODES=3 BALLAST=66 NAMED=1 KEYED=1 MAX_COPIES=50000");
-    }
-
-    @Test
-    @Tag("slow")
-    void oneQueueUsesUpTheWaits() throws Exception {
-        assertKeepsInvariants("HEAP_MB=256 MAX_COPIES=1000 POLLING=12500");
+    @ValueSource(
+            strings = {
+                // Filtered subscribers hold small messages.
+                "SUBSCRIBERS=100 TYPES=2 MAX_COPIES=1500000",
+                // One old event waits in each subscriber.
+                "SUBSCRIBERS=30 DELAYED=1000000 CONSUMED=100 MESSAGE_BYTES=65536 BATCH=8 MAX_MB=300",
+                // One client leases large headers from many subscribers and cancels the jobs.
+                "SUBSCRIBERS=48 HEADER_BYTES=57000 CONSUMED=100 IS_CANCELLED=1",
+                // One queue uses up the waits.
+                "HEAP_MB=256 MAX_COPIES=1000 POLLING=12500",
+                // Exact sizes take heap, and so do the gaps that urgent messages leave among the others.
+                "STRICT_QUEUES=1 QUEUES=4 PRIORITIZED=2 CONSUMED=50 MAX_COPIES=400000",
+                // A burst of refused connections arrives at a full heap.
+                "BALLAST=66 G1=1 MAX_COPIES=1000 SQS_POLLING=16000",
+                // The results of many subscribers fill the disk.
+                "HEAP_MB=256 DISK_MB=230 MAX_MB=400 SUBSCRIBERS=66 MESSAGE_BYTES=846156 HEADER_BYTES=34204 CONSUMED=96 STORES_RESULTS=6 HANGS=3",
+                // Plain sends are not refused, so their exact sizes have to yield.
+                "BALLAST=66 STRICT_QUEUES=1 QUEUES=4 MAX_COPIES=250000"
+            })
+    void aWorkloadKeepsAllInvariants(String shape) throws Exception {
+        assertKeepsInvariants(shape);
     }
 
     /** Each kind runs alone, or the generous account of another could hide it. */
@@ -180,47 +163,5 @@ class CapacityIT {
 
         assertThat(assertKeepsInvariants("MAX_COPIES=200000 " + options).heapPerMessage())
                 .isBetween(documented / 2, documented);
-    }
-
-    /** Exact sizes take heap, and so do the gaps that urgent messages leave among the others. */
-    @Test
-    @Tag("slow")
-    void urgentMessagesLeaveQueuesWithExactSizes() throws Exception {
-        assertKeepsInvariants("STRICT_QUEUES=1 QUEUES=4 PRIORITIZED=2 CONSUMED=50 MAX_COPIES=400000");
-    }
-
-    @Test
-    @Tag("slow")
-    void thousandsOfTenantsAreRefusedByATopic() throws Exception {
-        assertKeepsInvariantsAtLimit(
-                "BALLAST=66 CONSUMED=20 MAX_COPIES=42857 SUBSCRIBERS=100 TYPES=2 TENANTS=67598 GROUPS=2038 NAMED=1 ACKS=1 REJECTS=5");
-    }
-
-    @Test
-    @Tag("slow")
-    void aBurstOfRefusedConnectionsArrivesAtAFullHeap() throws Exception {
-        assertKeepsInvariants("BALLAST=66 G1=1 MAX_COPIES=1000 SQS_POLLING=16000");
-    }
-
-    @Test
-    @Tag("slow")
-    void theResultsOfManySubscribersFillTheDisk() throws Exception {
-        assertKeepsInvariants(
-                "HEAP_MB=256 DISK_MB=230 MAX_MB=400 SUBSCRIBERS=66 MESSAGE_BYTES=846156 HEADER_BYTES=34204 CONSUMED=96 STORES_RESULTS=6 HANGS=3");
-    }
-
-    /** Plain sends are not refused, so their exact sizes have to yield. */
-    @Test
-    @Tag("slow")
-    void plainMessagesWaitInQueuesWithExactSizesInAFullHeap() throws Exception {
-        assertKeepsInvariants("BALLAST=66 STRICT_QUEUES=1 QUEUES=4 MAX_COPIES=250000");
-    }
-
-    @Test
-    @Tag("slow")
-    void messagesOfAllKindsFillTheHeapWithoutBallast() throws Exception {
-        assertKeepsInvariantsAtLimit(
-                "G1=1 QUEUES=4 MAX_COPIES=3000000 MAX_MB=1000 MAX_CALLS=100000 KEYED=1 NAMED=2 PRIORITIZED=4 DELAYED=6"
-                        + " GROUPS=1000000 CONSUMED=10 ACKS=1 FAILS=1 REJECTS=1 HANGS=2 FORWARDS=1 STORES_RESULTS=1 CROWD_FIRST=1 POLLING=11000");
     }
 }
