@@ -1,6 +1,7 @@
 package io.raftqueue.system.chaos;
 
 import io.raftqueue.simulation.Prerequisites;
+import io.raftqueue.simulation.TestFiles;
 import io.raftqueue.system.chaos.Cluster.NotRecoveredException;
 import io.raftqueue.system.chaos.FaultKind.Requirement;
 import io.raftqueue.system.faults.FakeClock;
@@ -21,8 +22,8 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /** One run, from empty directories to the report: injects faults one after another while clients use every node. */
 final class ChaosRun {
@@ -141,14 +142,10 @@ final class ChaosRun {
     }
 
     private void skipUnless(List<FaultKind> kinds, Requirement requirement, boolean possible, String reason) {
-        if (kinds.stream().anyMatch(kind -> kind.requirement() == requirement)
-                && !Prerequisites.optional(possible, reason)) {
-            kinds.removeIf(kind -> {
-                if (kind.requirement() == requirement) {
-                    skipped.add("SKIPPED: " + kind + " (" + reason + ")");
-                }
-                return kind.requirement() == requirement;
-            });
+        Predicate<FaultKind> needsIt = kind -> kind.requirement() == requirement;
+        if (kinds.stream().anyMatch(needsIt) && !Prerequisites.optional(possible, reason)) {
+            kinds.stream().filter(needsIt).forEach(kind -> skipped.add("SKIPPED: " + kind + " (" + reason + ")"));
+            kinds.removeIf(needsIt);
         }
     }
 
@@ -234,11 +231,7 @@ final class ChaosRun {
     }
 
     private Report report(Operator operator, int leaderChanges, int processesEnded, Duration took) throws IOException {
-        List<Path> files;
-        try (Stream<Path> found = Files.list(directory.resolve("history"))) {
-            files = found.sorted().toList();
-        }
-        History history = History.of(files);
+        History history = History.of(TestFiles.list(directory.resolve("history")));
         violations.addAll(
                 history.violations(finalChecks.map(FinalChecks::drained).orElse(false)));
         long gap = operator.rollingRestarts().stream()
@@ -261,10 +254,6 @@ final class ChaosRun {
                 violations);
         log.info(System.lineSeparator() + report);
         return report;
-    }
-
-    Path directory() {
-        return directory;
     }
 
     ChaosLog log() {

@@ -8,6 +8,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntConsumer;
 
 /** Injects and reverts each kind of fault. Operator steps are in {@link Operator}. */
 final class FaultInjector {
@@ -23,11 +24,7 @@ final class FaultInjector {
     private final List<ActiveFault> activeFaults = new ArrayList<>();
 
     /** A fault that stays active while others are injected. */
-    private record ActiveFault(String description, long until, Undo undo) {}
-
-    private interface Undo {
-        void undo() throws IOException;
-    }
+    private record ActiveFault(String description, long until, Runnable undo) {}
 
     FaultInjector(
             Cluster cluster,
@@ -108,13 +105,9 @@ final class FaultInjector {
         }
     }
 
-    private interface Cut {
-        void of(int slot);
-    }
-
-    private void cut(NodeSlot slot, String description, Cut cut) throws InterruptedException {
+    private void cut(NodeSlot slot, String description, IntConsumer cut) throws InterruptedException {
         log.info("  " + slot + " " + description);
-        cut.of(slot.number());
+        cut.accept(slot.number());
         try {
             hold(12);
         } finally {
@@ -142,7 +135,7 @@ final class FaultInjector {
         keepActive("fsync of " + slot, () -> slot.disk.orElseThrow().heal());
     }
 
-    private void clockJump() throws IOException {
+    private void clockJump() {
         NodeSlot slot = cluster.anyPreferringTheLeader();
         Duration by = Duration.ofSeconds((random.nextBoolean() ? 1 : -1) * (1L + random.nextInt(7_200)));
         log.info("  clock of " + slot + " jumps by " + by.toSeconds() + " s");
@@ -150,17 +143,17 @@ final class FaultInjector {
         keepActive("clock of " + slot, () -> slot.clock.orElseThrow().jump(Duration.ZERO));
     }
 
-    private void keepActive(String description, Undo undo) {
+    private void keepActive(String description, Runnable undo) {
         int seconds = settings.brief() ? 5 : 10 + random.nextInt(20);
         activeFaults.add(new ActiveFault(description, System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds), undo));
     }
 
     /** Reverts the active faults that have expired, or all of them. */
-    void undo(boolean all) throws IOException {
+    void undo(boolean all) {
         for (ActiveFault fault : List.copyOf(activeFaults)) {
             if (all || fault.until() - System.nanoTime() < 0) {
                 log.info("  reverted: " + fault.description());
-                fault.undo().undo();
+                fault.undo().run();
                 activeFaults.remove(fault);
             }
         }

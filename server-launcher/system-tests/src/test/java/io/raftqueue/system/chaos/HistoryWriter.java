@@ -112,10 +112,6 @@ final class HistoryWriter implements AutoCloseable {
         }
     }
 
-    long acknowledged() {
-        return acknowledged.get();
-    }
-
     @Override
     public String toString() {
         return "calls=" + calls + " answered=" + succeeded + " acknowledged=" + acknowledged;

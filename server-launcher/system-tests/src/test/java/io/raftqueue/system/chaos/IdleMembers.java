@@ -1,5 +1,6 @@
 package io.raftqueue.system.chaos;
 
+import io.raftqueue.simulation.TestFiles;
 import io.raftqueue.system.chaos.Cluster.NotRecoveredException;
 import io.raftqueue.system.faults.NetworkLab;
 import io.raftqueue.system.harness.Processes;
@@ -13,13 +14,12 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 
 /**
  * Checks that members use few resources once the queues are empty and no clients are active, whatever happened before.
  * Uses the stats of Linux; on other systems the process stats from /proc are skipped.
  */
-final class IdleMembers {
+record IdleMembers(Cluster cluster, NetworkLab lab, ChaosLog log, ChaosRun.Settings settings) {
     /** Time within which each member must release the resources of consumed messages. */
     private static final Duration RELEASE_TIMEOUT = Duration.ofMinutes(2);
 
@@ -42,18 +42,6 @@ final class IdleMembers {
         }
     }
 
-    private final Cluster cluster;
-    private final NetworkLab lab;
-    private final ChaosLog log;
-    private final int idleSeconds;
-
-    IdleMembers(Cluster cluster, NetworkLab lab, ChaosLog log, ChaosRun.Settings settings) {
-        this.cluster = cluster;
-        this.lab = lab;
-        this.log = log;
-        this.idleSeconds = settings.brief() ? 10 : 60;
-    }
-
     /**
      * Measures repeatedly until the members are idle, because the last messages' resources are released with a delay.
      *
@@ -72,6 +60,7 @@ final class IdleMembers {
     }
 
     private List<String> exceeded() throws IOException, InterruptedException {
+        int idleSeconds = settings.brief() ? 10 : 60;
         Map<NodeSlot, Map<Metric, Long>> before = counters();
         TimeUnit.SECONDS.sleep(idleSeconds);
         Map<NodeSlot, Map<Metric, Long>> after = counters();
@@ -92,16 +81,10 @@ final class IdleMembers {
         return exceeded;
     }
 
-    private static List<Path> files(Path directory) throws IOException {
-        try (Stream<Path> files = Files.walk(directory)) {
-            return files.filter(Files::isRegularFile).toList();
-        }
-    }
-
     private static Map<Metric, Long> gauges(NodeSlot slot) throws IOException {
         Map<Metric, Long> metrics = new LinkedHashMap<>();
         metrics.put(Metric.DIRECTORY_BYTES, Processes.sizeOf(slot.directory()));
-        metrics.put(Metric.FILES, (long) files(slot.directory()).size());
+        metrics.put(Metric.FILES, (long) TestFiles.below(slot.directory(), "").size());
         if (Files.exists(process(slot))) {
             metrics.put(Metric.DESCRIPTORS, descriptors(slot));
             metrics.put(Metric.THREADS, slot.process().procStatus("Threads"));
