@@ -5,6 +5,7 @@ import io.raftqueue.simulation.SmallDisk;
 import io.raftqueue.system.faults.FaultyDisk;
 import io.raftqueue.system.harness.ProcessCluster;
 import io.raftqueue.system.harness.ThreeNodeFixture;
+import io.raftqueue.system.traffic.Traffic;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -35,5 +36,13 @@ abstract class DiskFixture extends ThreeNodeFixture {
         }
         cluster.startAll();
         return disks;
+    }
+
+    /** Starts two producers on each node and a consumer, and returns when they are at work. */
+    Traffic startClients() {
+        Traffic clients = Traffic.withConsumer(cluster, 2, 20);
+        processes.register(clients::abandon);
+        clients.awaitSends(100);
+        return clients;
     }
 }

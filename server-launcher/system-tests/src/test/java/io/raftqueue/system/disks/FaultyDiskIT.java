@@ -8,7 +8,7 @@ import io.raftqueue.system.faults.FaultyDisk;
 import io.raftqueue.system.faults.FaultyDisk.Count;
 import io.raftqueue.system.harness.NodeProcess;
 import io.raftqueue.system.harness.ProcessCluster;
-import io.raftqueue.system.traffic.CheckedClients;
+import io.raftqueue.system.traffic.Traffic;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
@@ -26,7 +26,7 @@ class FaultyDiskIT extends DiskFixture {
     private static final boolean ALL = "all".equals(System.getProperty("queue.disks"));
 
     private List<FaultyDisk> disks;
-    private CheckedClients clients;
+    private Traffic clients;
 
     enum DiskError {
         WRITE(FaultyDisk::failWrites, Count.FAILED_WRITES),
@@ -44,8 +44,7 @@ class FaultyDiskIT extends DiskFixture {
     private void startCluster() throws Exception {
         disks = startOnFaultyDisks();
         assertThat(disks).allSatisfy(disk -> assertThat(disk.processes()).isPositive());
-        clients = processes.register(CheckedClients.start(cluster, 2, 20));
-        clients.awaitSends(100);
+        clients = startClients();
     }
 
     private void assertOnlyFaultyNodeExits(IntSupplier selectNode, DiskError error) throws Exception {
@@ -59,8 +58,7 @@ class FaultyDiskIT extends DiskFixture {
             assertThat(failing.get("/readyz").body()).contains("failed: ").contains("Input/output error");
         });
         clients.awaitSends(100);
-        assertThat(failing.awaitExit()).isEqualTo(1);
-        assertThat(failing.err()).anyMatch(line -> line.contains(ProcessCluster.id(node) + " stopped: "));
+        assertThat(failing.fails()).anyMatch(line -> line.contains(ProcessCluster.id(node) + " stopped: "));
         assertThat(disks.get(node).count(error.count)).isPositive();
 
         disks.get(node).heal();

@@ -10,7 +10,7 @@ import io.raftqueue.server.client.NodeClient.Response;
 import io.raftqueue.simulation.SmallDisk;
 import io.raftqueue.system.harness.NodeProcess;
 import io.raftqueue.system.harness.ProcessCluster;
-import io.raftqueue.system.traffic.CheckedClients;
+import io.raftqueue.system.traffic.Traffic;
 import java.io.IOException;
 import java.util.List;
 import java.util.Set;
@@ -35,7 +35,7 @@ class FullDiskIT extends DiskFixture {
     private static final String BULK = "x".repeat(500_000);
 
     private List<SmallDisk> disks;
-    private CheckedClients clients;
+    private Traffic clients;
 
     enum Level {
         BELOW_WATERMARK,
@@ -48,8 +48,7 @@ class FullDiskIT extends DiskFixture {
 
     private void startCluster() throws Exception {
         disks = startOnSmallDisks(MEGABYTES);
-        clients = processes.register(CheckedClients.start(cluster, 2, 20));
-        clients.awaitSends(100);
+        clients = startClients();
     }
 
     private List<Integer> followers() {

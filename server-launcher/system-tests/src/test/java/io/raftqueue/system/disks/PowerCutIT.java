@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.simulation.SmallDisk;
 import io.raftqueue.system.harness.ProcessCluster;
-import io.raftqueue.system.traffic.CheckedClients;
+import io.raftqueue.system.traffic.Traffic;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -36,7 +36,7 @@ class PowerCutIT extends DiskFixture {
     @Test
     void everyNodeStartsAndNothingAcknowledgedIsLost() throws Exception {
         disks = startOnSmallDisks(MEGABYTES);
-        var clients = CheckedClients.start(cluster, 3, 5);
+        var clients = Traffic.withConsumer(cluster, 3, 5);
         try {
             for (int cut = 0; cut < CUTS; cut++) {
                 List<Integer> victims = victims(cut);
@@ -84,14 +84,14 @@ class PowerCutIT extends DiskFixture {
         return millis;
     }
 
-    private int awaitRate(CheckedClients clients) throws InterruptedException {
+    private int awaitRate(Traffic clients) throws InterruptedException {
         Thread.sleep(random.nextInt(1_000));
         return eventually("%d acknowledged sends a second (seed %d)".formatted(RATE, SEED))
                 .pollInterval(Duration.ofMillis(20))
                 .until(() -> lastSecond(clients), rate -> rate >= RATE);
     }
 
-    private static int lastSecond(CheckedClients clients) {
+    private static int lastSecond(Traffic clients) {
         long now = System.nanoTime();
         return (int) clients.perSecond(now - TimeUnit.SECONDS.toNanos(1), now);
     }

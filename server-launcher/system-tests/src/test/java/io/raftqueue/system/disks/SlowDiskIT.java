@@ -5,7 +5,7 @@ import static io.raftqueue.system.harness.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.system.faults.FaultyDisk;
-import io.raftqueue.system.traffic.Load;
+import io.raftqueue.system.traffic.Traffic;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -53,7 +53,7 @@ class SlowDiskIT extends DiskFixture {
         List<Integer> healthy = List.of((hanging + 1) % 3, (hanging + 2) % 3);
         FaultyDisk disk = disks.get(hanging).hangFsync();
 
-        Load load = Load.on(cluster, healthy, CLIENTS, 0);
+        Traffic load = Traffic.on(cluster, healthy, CLIENTS, 0);
         try (load) {
             eventually("a blocked fsync").until(() -> disk.count(FaultyDisk.Count.HUNG_FSYNCS) > 0);
             // In steps, so that the timeout bounds a standstill and not the rate.
@@ -103,7 +103,7 @@ class SlowDiskIT extends DiskFixture {
         double slowRate = 0;
         long healthyGap = 0;
         long slowGap = 0;
-        try (Load load = Load.on(cluster, loadedNodes, CLIENTS, 0)) {
+        try (Traffic load = Traffic.on(cluster, loadedNodes, CLIENTS, 0)) {
             TimeUnit.SECONDS.sleep(3); // warm up
             for (int turn = 0; turn < TURNS; turn++) {
                 long from = System.nanoTime();

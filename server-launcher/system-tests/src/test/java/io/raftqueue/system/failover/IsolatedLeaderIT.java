@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.server.client.NodeClient.Response;
-import io.raftqueue.simulation.Prerequisites;
 import io.raftqueue.system.faults.NetworkLab;
 import io.raftqueue.system.harness.ClusterStats;
 import io.raftqueue.system.harness.Launch;
@@ -73,8 +72,7 @@ class IsolatedLeaderIT extends ProcessFixture {
 
     @Test
     void servesNothingOverHttp() throws Exception {
-        try (var lab = NetworkLab.open(3)) {
-            Prerequisites.require(lab.canCut(), lab.describe());
+        try (var lab = NetworkLab.openOrSkip()) {
             var cluster = new ProcessCluster(processes, lab).startAll();
             int leader = cluster.leader();
             assertStatus(201, cluster.node(leader).post("/queues/empty/messages", "x"));
@@ -143,8 +141,7 @@ class IsolatedLeaderIT extends ProcessFixture {
 
     @Test
     void servesNothingThroughJavaApi() throws Exception {
-        try (var lab = NetworkLab.open(3)) {
-            Prerequisites.require(lab.canCut(), lab.describe());
+        try (var lab = NetworkLab.openOrSkip()) {
             List<NodeProcess> nodes = new ArrayList<>();
             String members = "n0=%s,n1=%s,n2=%s".formatted(lab.raftAddress(0), lab.raftAddress(1), lab.raftAddress(2));
             for (int i = 0; i < 3; i++) {

@@ -4,7 +4,7 @@ import static io.raftqueue.system.harness.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.system.harness.ThreeNodeFixture;
-import io.raftqueue.system.traffic.Load;
+import io.raftqueue.system.traffic.Traffic;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Tag;
@@ -25,7 +25,7 @@ class KillRoundsIT extends ThreeNodeFixture {
     void nothingAcknowledgedIsLostDuplicatedOrReordered() throws Exception {
         cluster.startAll();
         var random = new Random(SEED);
-        Load load = Load.on(cluster, List.of(0, 1, 2), 3, PER_SECOND);
+        Traffic load = Traffic.on(cluster, List.of(0, 1, 2), 3, PER_SECOND);
         try (load) {
 
             for (int round = 0; round < ROUNDS; round++) {

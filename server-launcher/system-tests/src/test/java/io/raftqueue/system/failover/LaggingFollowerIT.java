@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.system.harness.NodeProcess;
 import io.raftqueue.system.harness.ThreeNodeFixture;
-import io.raftqueue.system.traffic.Load;
+import io.raftqueue.system.traffic.Traffic;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -35,12 +35,13 @@ class LaggingFollowerIT extends ThreeNodeFixture {
         cluster.node(down).kill();
         long initialIndex = index(cluster.node(leader), "last_log_index");
         long fillStart = System.nanoTime();
-        Load fill = Load.on(cluster, List.of(leader, other), 16, 0);
+        Traffic load = Traffic.on(cluster, List.of(leader, other), 16, 0);
         await("entries are written while the follower is down")
                 .atMost(Duration.ofMinutes(10))
                 .pollInterval(Duration.ofMillis(100))
                 .until(() -> index(cluster.node(leader), "last_log_index") >= initialIndex + ENTRIES);
-        fill.close();
+        load.stop();
+        int filled = load.acknowledged();
         long fillMillis = (System.nanoTime() - fillStart) / 1_000_000;
         if (snapshot) {
             for (int node : List.of(leader, other)) {
@@ -48,7 +49,8 @@ class LaggingFollowerIT extends ThreeNodeFixture {
             }
         }
 
-        try (Load load = fill.andThen(List.of(leader, other), perSecond <= 20 ? 2 : 8, perSecond)) {
+        load.continueWith(List.of(leader, other), perSecond <= 20 ? 2 : 8, perSecond);
+        try (load) {
             TimeUnit.SECONDS.sleep(1);
             long restartedAt = System.nanoTime();
             cluster.start(down);
@@ -69,20 +71,13 @@ class LaggingFollowerIT extends ThreeNodeFixture {
             System.out.printf(
                     "a follower %d entries behind (%d messages, written in %d ms), snapshot %s: caught up under %d "
                             + "sends/s (%.0f/s meanwhile) in %d ms after its start; the other killed: longest gap %d ms%n",
-                    ENTRIES,
-                    fill.acknowledged(),
-                    fillMillis,
-                    snapshot,
-                    perSecond,
-                    rate,
-                    (caughtUp - restartedAt) / 1_000_000,
-                    gap);
+                    ENTRIES, filled, fillMillis, snapshot, perSecond, rate, (caughtUp - restartedAt) / 1_000_000, gap);
             if (STRICT) {
                 assertThat((caughtUp - restartedAt) / 1_000_000).as("caught up").isLessThanOrEqualTo(30_000);
                 assertThat(gap).as("sends continue at the leader").isLessThanOrEqualTo(2_000);
             }
         }
-        assertThat(fill.drainAndCheck(List.of(leader, down), 8)).isEmpty();
+        assertThat(load.drainAndCheck(List.of(leader, down), 8)).isEmpty();
     }
 
     private static long index(NodeProcess node, String key) throws InterruptedException {

@@ -3,7 +3,6 @@ package io.raftqueue.system.failover;
 import static io.raftqueue.system.harness.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftqueue.simulation.Prerequisites;
 import io.raftqueue.system.faults.NetworkLab;
 import io.raftqueue.system.harness.ProcessCluster;
 import io.raftqueue.system.harness.ProcessFixture;
@@ -29,8 +28,7 @@ class PartitionIT extends ProcessFixture {
 
     @Test
     void majorityFailsOverAndOldLeaderCatchesUp() throws Exception {
-        try (var lab = NetworkLab.open(3)) {
-            Prerequisites.require(lab.canCut(), lab.describe());
+        try (var lab = NetworkLab.openOrSkip()) {
             var cluster = new ProcessCluster(processes, lab).startAll();
             var failover = new Timings();
             var healing = new Timings();

@@ -4,24 +4,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.system.harness.ThreeNodeFixture;
 import java.util.List;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
 /** A node always restarts with the same command line, and also with one that omits -leader and -paddr. */
-@Tag("campaign")
 class RestartIT extends ThreeNodeFixture {
 
-    private List<String> sent;
-
-    @BeforeEach
-    void startClusterWithMessages() throws Exception {
-        cluster.startAll();
-        sent = cluster.storeMany(20);
-    }
-
     @Test
+    @Tag("campaign")
     void restartsWithoutLeaderAndPaddr() throws Exception {
+        List<String> sent = cluster.startAll().storeMany(20);
         for (int i = 0; i < 3; i++) {
             assertThat(cluster.node(i).terminate()).as("SIGTERM, node %d", i).isZero();
         }
@@ -34,7 +28,9 @@ class RestartIT extends ThreeNodeFixture {
     }
 
     @Test
+    @Tag("campaign")
     void aDeadPaddrIsNoErrorForAMember() throws Exception {
+        List<String> sent = cluster.startAll().storeMany(20);
         cluster.killAll();
 
         cluster.start(1);
@@ -47,12 +43,29 @@ class RestartIT extends ThreeNodeFixture {
     }
 
     @Test
+    @Tag("campaign")
     void bootstrapNodeRestartsAsFollower() throws Exception {
+        List<String> sent = cluster.startAll().storeMany(20);
         cluster.node(0).kill();
         cluster.leader();
 
         cluster.start(0).awaitLine("node01 is follower in cluster .* 3 members\\)");
 
         assertThat(cluster.drain(0)).isEqualTo(sent);
+    }
+
+    /** All nodes have the same -members list. */
+    @Test
+    @DisabledOnOs(OS.WINDOWS)
+    @Tag("slow")
+    void restartsWithSameCommandLines() throws Exception {
+        List<String> sent = cluster.useFixedMembers().startAll().storeMany(50);
+        cluster.killAll();
+
+        for (int i = 2; i >= 0; i--) {
+            cluster.start(i);
+        }
+
+        assertThat(cluster.awaitFormed().drain(1)).isEqualTo(sent);
     }
 }

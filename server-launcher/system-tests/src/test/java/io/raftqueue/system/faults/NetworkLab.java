@@ -1,6 +1,7 @@
 package io.raftqueue.system.faults;
 
 import io.raftqueue.simulation.FreePorts;
+import io.raftqueue.simulation.Prerequisites;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -15,8 +16,7 @@ import java.util.stream.IntStream;
  * says so. Closing the lab kills the processes still running in it and cleans up.
  *
  * <pre>{@code
- * try (var lab = NetworkLab.open(3)) {
- *     Prerequisites.require(lab.canCut(), lab.describe());
+ * try (var lab = NetworkLab.openOrSkip()) {
  *     var cluster = new ProcessCluster(processes, lab).startAll();
  *     lab.isolate(0);
  *     lab.heal();
@@ -61,6 +61,13 @@ public final class NetworkLab implements AutoCloseable {
         } catch (IOException e) {
             return loopback(nodes, e.getMessage());
         }
+    }
+
+    /** Opens a network of three nodes that can be partitioned, or skips the test. */
+    public static NetworkLab openOrSkip() {
+        NetworkLab lab = open(3);
+        Prerequisites.require(lab.canCut(), lab.describe());
+        return lab;
     }
 
     /** Opens a network on the loopback interface. */

@@ -4,7 +4,6 @@ import static io.raftqueue.system.harness.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.raftqueue.simulation.Prerequisites;
 import io.raftqueue.simulation.SystemCommand;
 import io.raftqueue.system.harness.NodeProcess;
 import io.raftqueue.system.harness.ProcessCluster;
@@ -20,8 +19,7 @@ class NetworkLabIT extends ProcessFixture {
 
     @Test
     void anIsolatedLeaderIsReplacedAndComesBackAsAFollower() throws Exception {
-        try (var lab = NetworkLab.open(3)) {
-            Prerequisites.require(lab.canCut(), lab.describe());
+        try (var lab = NetworkLab.openOrSkip()) {
             var cluster = new ProcessCluster(processes, lab).startAll();
             int old = cluster.leader();
 
@@ -36,8 +34,7 @@ class NetworkLabIT extends ProcessFixture {
 
     @Test
     void cutIsOneWayAndEndsOnHeal() throws Exception {
-        try (var lab = NetworkLab.open(3)) {
-            Prerequisites.require(lab.canCut(), lab.describe());
+        try (var lab = NetworkLab.openOrSkip()) {
             assertThat(arrives(lab, 0, 1)).isTrue();
 
             lab.cut(0, 1);
@@ -71,8 +68,7 @@ class NetworkLabIT extends ProcessFixture {
 
     @Test
     void nothingStaysBehindEvenIfProcessesStillRun() throws Exception {
-        var lab = NetworkLab.open(3);
-        Prerequisites.require(lab.canCut(), lab.describe());
+        var lab = NetworkLab.openOrSkip();
         String before = SystemCommand.run("ip", "link");
         var cluster = new ProcessCluster(processes, lab).startAll();
         String name = lab.prefix(0).get(3);

@@ -196,6 +196,12 @@ public final class NodeProcess implements AutoCloseable {
         return out;
     }
 
+    /** Waits for the exit code 1, and returns the lines of stderr. */
+    public List<String> fails() throws InterruptedException {
+        assertThat(awaitExit()).as(this::toString).isEqualTo(1);
+        return err;
+    }
+
     public int awaitExit() throws InterruptedException {
         return awaitExit(TIMEOUT);
     }

@@ -11,6 +11,7 @@ import io.raftqueue.system.harness.NodeProcess;
 import io.raftqueue.system.harness.NodeSpec;
 import io.raftqueue.system.harness.ProcessFixture;
 import io.raftqueue.system.harness.Processes;
+import io.raftqueue.system.traffic.ClientThreads;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -23,9 +24,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -52,27 +51,21 @@ class FlagsIT extends ProcessFixture {
     void everyRowExitsWithItsCodeAndExplanation() throws Exception {
         HttpServer foreignServer = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         foreignServer.start();
-        var rows = Executors.newFixedThreadPool(PARALLEL);
         try {
             NodeProcess live = prepare(foreignServer.getAddress().getPort());
-            var results = new ArrayList<Future<List<String>>>();
+            var checks = new ArrayList<Callable<List<String>>>();
             var exitCodes = new HashSet<Integer>();
             for (Row row : rows()) {
                 boolean jar = exitCodes.add(row.exitCode()) || row.arguments().contains("-dir=");
-                results.add(rows.submit(() -> run(row, jar)));
+                checks.add(() -> run(row, jar));
             }
 
-            var problems = new ArrayList<String>();
-            for (Future<List<String>> result : results) {
-                problems.addAll(result.get(3, TimeUnit.MINUTES));
-            }
-
-            assertThat(problems).isEmpty();
-            assertThat(results).hasSizeGreaterThanOrEqualTo(40);
+            assertThat(ClientThreads.runAll(PARALLEL, checks).stream().flatMap(List::stream))
+                    .isEmpty();
+            assertThat(checks).hasSizeGreaterThanOrEqualTo(40);
             assertStatus(201, live.post("/send", "{\"content\":\"still here\"}"));
             assertThat(live.get("/recieve").body()).isEqualTo("{\"Data\":{\"content\":\"still here\"}}\n");
         } finally {
-            rows.shutdownNow();
             foreignServer.stop(0);
         }
     }

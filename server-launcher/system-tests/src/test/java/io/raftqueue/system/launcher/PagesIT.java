@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -69,7 +69,10 @@ class PagesIT {
 
     private final FreeAddresses addresses = new FreeAddresses();
     private final List<Terminal> terminals = new ArrayList<>();
+
+    @AutoClose
     private ProcessGroup programs;
+
     private String shownReceipt = "none yet";
     private String receipt = "";
 
@@ -97,11 +100,6 @@ class PagesIT {
     @BeforeEach
     void createGroup() throws IOException {
         programs = new ProcessGroup(directory);
-    }
-
-    @AfterEach
-    void killAll() {
-        programs.close();
     }
 
     private void install() throws IOException {

@@ -109,8 +109,7 @@ class SecureClusterIT extends ProcessFixture {
 
         assertThat(nodes.get(2).terminate()).isZero();
         NodeProcess recover = processes.start("recover data/node03 -tls=certs --yes");
-        assertThat(recover.awaitExit()).isEqualTo(1);
-        assertThat(recover.err()).anyMatch(line -> line.matches(".*(is alive|nothing is lost).*"));
+        assertThat(recover.fails()).anyMatch(line -> line.matches(".*(is alive|nothing is lost).*"));
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.raftqueue.system.launcher;
 
+import static io.raftqueue.system.harness.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -119,5 +120,34 @@ class ShutdownIT extends ThreeNodeFixture {
 
             assertThat(response.lines()).anyMatch(line -> line.matches("HTTP/1.1 (200|503) .*"));
         }
+    }
+
+    @Test
+    @Tag("slow")
+    void aGracefulRestartIsLoggedAsInformation() throws Exception {
+        cluster.startAll();
+        // A closing node tells only the members that it has contact with, and the followers may not have connected yet.
+        for (int node = 0; node < 3; node++) {
+            awaitContactWithAll(cluster.node(node));
+        }
+
+        assertThat(cluster.node(2).terminate()).isZero();
+        for (int peer = 0; peer < 2; peer++) {
+            awaitStderr(cluster.node(peer), ".* INFO node0. has no contact with node03, which has shut down");
+        }
+        cluster.start(2);
+        for (int peer = 0; peer < 2; peer++) {
+            awaitStderr(cluster.node(peer), ".* INFO node0. has contact with node03 again");
+        }
+    }
+
+    private static void awaitContactWithAll(NodeProcess node) {
+        eventually()
+                .untilAsserted(() -> assertThat(node.get("/members").json().findValuesAsText("reachable"))
+                        .containsExactly("true", "true", "true"));
+    }
+
+    private static void awaitStderr(NodeProcess node, String regex) {
+        eventually().untilAsserted(() -> assertThat(node.err()).anyMatch(line -> line.matches(regex)));
     }
 }

@@ -103,8 +103,7 @@ class TransportIT extends ThreeNodeFixture {
     void joinerOfTheOtherTransportExitsWithTheRemedy(String right, String wrong) throws Exception {
         NodeProcess first = cluster.startWith(0, "-transport=" + right);
         NodeProcess joiner = cluster.startWith(1, "-transport=" + wrong);
-        assertThat(joiner.awaitExit()).isEqualTo(1);
-        assertThat(joiner.err()).anyMatch(line -> line.endsWith("start this node with -transport=" + right));
+        assertThat(joiner.fails()).anyMatch(line -> line.endsWith("start this node with -transport=" + right));
 
         cluster.startWith(1, "-transport=" + right);
         first.awaitVoters(2);

@@ -3,7 +3,7 @@ package io.raftqueue.system.load;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.system.harness.ThreeNodeFixture;
-import io.raftqueue.system.traffic.Load;
+import io.raftqueue.system.traffic.Traffic;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -35,7 +35,7 @@ class HostileClientsIT extends ThreeNodeFixture {
         cluster.startAll();
         var server = new InetSocketAddress("localhost", cluster.node(0).http().port());
 
-        try (Load load = Load.on(cluster, List.of(0, 1, 2), 8, 0)) {
+        try (Traffic load = Traffic.on(cluster, List.of(0, 1, 2), 8, 0)) {
             TimeUnit.SECONDS.sleep(5); // warm up
             compare(load, "100 idle connections", server, this::idle);
             compare(load, "300 endless bodies", server, this::endless);
@@ -45,7 +45,7 @@ class HostileClientsIT extends ThreeNodeFixture {
         }
     }
 
-    private void compare(Load load, String description, InetSocketAddress server, Misbehaviour misbehaviour)
+    private void compare(Traffic load, String description, InetSocketAddress server, Misbehaviour misbehaviour)
             throws Exception {
         var baseline = new ArrayList<Double>();
         var disturbed = new ArrayList<Double>();

@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.raftqueue.system.harness.NodeProcess;
 import io.raftqueue.system.harness.ThreeNodeFixture;
-import io.raftqueue.system.traffic.Load;
+import io.raftqueue.system.traffic.Traffic;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -35,7 +35,7 @@ class LoadIT extends ThreeNodeFixture {
         int frozen = (leader + 1) % 3;
         int other = (leader + 2) % 3;
 
-        try (Load load = Load.on(cluster, List.of(leader, other), 8, 0)) {
+        try (Traffic load = Traffic.on(cluster, List.of(leader, other), 8, 0)) {
             pause(Duration.ofSeconds(5)); // warm up
             long before = pause(Duration.ofSeconds(5));
             long freeze = System.nanoTime();
@@ -64,12 +64,12 @@ class LoadIT extends ThreeNodeFixture {
     @Test
     void newMemberCatchesUpUnderLoadWithoutFailedSends() throws Exception {
         cluster.startAll();
-        try (Load filling = Load.on(cluster, List.of(0, 1, 2), 12, 0)) {
+        try (Traffic filling = Traffic.on(cluster, List.of(0, 1, 2), 12, 0)) {
             eventually().until(() -> filling.acknowledged() >= BACKLOG);
         }
         NodeProcess joiner = processes.startNode("node04", "").awaitLine("node04 waits .*");
 
-        try (Load load = Load.on(cluster, List.of(0, 1, 2), 6, 500)) {
+        try (Traffic load = Traffic.on(cluster, List.of(0, 1, 2), 6, 500)) {
             long start = pause(Duration.ofSeconds(1));
             cluster.node(1).post("/join", "{\"id\":\"node04\",\"address\":\"" + joiner.raftAddress() + "\"}");
             await("node04 is a voter with little lag")

@@ -5,18 +5,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.http.RawHttp;
 import io.raftqueue.system.harness.HttpConnection;
 import io.raftqueue.system.harness.ThreeNodeFixture;
-import io.raftqueue.system.traffic.LongPoll;
 import java.io.IOException;
-import java.net.URI;
+import java.net.Socket;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -34,7 +33,7 @@ class ManyLongPollsIT extends ThreeNodeFixture {
     private static final int CONNECT_BATCH = 200;
     private static final Pattern ID = Pattern.compile("\"id\":\"([0-9]+)\"");
 
-    private final List<CompletableFuture<String>> responses = new ArrayList<>();
+    private final List<RawHttp> polls = new ArrayList<>();
 
     @Test
     void eachWaitingClientGetsOneMessage() throws Exception {
@@ -96,19 +95,25 @@ class ManyLongPollsIT extends ThreeNodeFixture {
                 .isEqualTo(201);
     }
 
-    private void startLongPoll(int node, String method, String path) {
-        URI uri = URI.create("http://" + cluster.httpAddress(node) + path + "?wait=4m");
-        responses.add(LongPoll.start(method, uri).awaitSent().response());
+    private void startLongPoll(int node, String method, String path) throws IOException {
+        var poll = new RawHttp(new Socket("localhost", cluster.node(node).http().port()));
+        processes.register(poll::close);
+        polls.add(poll);
+        poll.write(method + " " + path + "?wait=4m HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n\r\n");
     }
 
     /** Waits for all responses, and returns the ids of their messages. */
     private Set<Long> receivedIds() throws Exception {
         Set<Long> ids = new TreeSet<>();
-        for (CompletableFuture<String> response : responses) {
-            String text = response.get();
-            assertThat(text).startsWith("HTTP/1.1 200").endsWith("]}\n");
-            ids.add(Long.valueOf(
-                    ID.matcher(text).results().findFirst().orElseThrow().group(1)));
+        for (RawHttp poll : polls) {
+            RawHttp.RawResponse response = poll.read();
+            RawHttp.assertStatus(200, response);
+            assertThat(response.text()).endsWith("]}\n");
+            ids.add(Long.valueOf(ID.matcher(response.text())
+                    .results()
+                    .findFirst()
+                    .orElseThrow()
+                    .group(1)));
         }
         return ids;
     }

@@ -1,5 +1,7 @@
 package io.raftqueue.system.load;
 
+import static io.raftqueue.system.harness.NodeProcess.assertStatus;
+import static io.raftqueue.system.harness.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -10,18 +12,37 @@ import io.raftqueue.system.harness.Launch;
 import io.raftqueue.system.harness.NodeProcess;
 import io.raftqueue.system.harness.ProcessCluster;
 import io.raftqueue.system.harness.ProcessFixture;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Nodes with a small heap. There, a batch of the default maximum size is larger than every network buffer and log cache. */
+/** Large requests and responses on nodes with a small heap. */
 class SmallHeapIT extends ProcessFixture {
     private static final List<byte[]> BATCH = Collections.nCopies(16, new byte[1_000_000]);
     private static final Duration TIMEOUT = Duration.ofSeconds(40);
+
+    private static final int LARGE_MESSAGES = 40;
+    private static final int READERS = 120;
+    private static final String REQUEST_SUFFIX = " HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n\r\n";
+    private static final List<String> READER_REQUESTS = List.of(
+            ("GET /queues/large/messages?limit=100" + REQUEST_SUFFIX).repeat(4),
+            "POST /queues/large/receive?max=100" + REQUEST_SUFFIX,
+            "POST /queues/large/lease?max=100" + REQUEST_SUFFIX);
 
     private final ProcessCluster cluster =
             new ProcessCluster(processes, 3, Launch.plain().withJvmFlags("-Xmx128m"));
@@ -43,6 +64,7 @@ class SmallHeapIT extends ProcessFixture {
         }
     }
 
+    /** A batch of the default maximum size is larger than every network buffer and log cache here. */
     @Test
     @Tag("slow")
     void largeBatchesReplicateAndARestartedNodeCatchesUp() throws Exception {
@@ -63,5 +85,66 @@ class SmallHeapIT extends ProcessFixture {
                     .until(() -> node.get("/queues/large").json().path("depth").asInt() == 4 * BATCH.size());
             assertThat(node.err()).noneMatch(line -> line.contains("OutOfMemoryError"));
         }
+    }
+
+    /** Many clients concurrently request large messages, and never read the responses. */
+    @Test
+    @Tag("slow")
+    void slowReadersNeitherExhaustMemoryNorLoseMessages() throws Exception {
+        NodeProcess node = processes.startSingleNode(Launch.plain().withJvmFlags("-Xmx128m"));
+        for (int i = 0; i < LARGE_MESSAGES; i++) {
+            assertStatus(201, node.post("/queues/large/messages", "é".repeat(500_000)));
+        }
+        List<Socket> readers = new ArrayList<>();
+        for (int i = 0; i < READERS; i++) {
+            var reader = new Socket();
+            reader.setReceiveBufferSize(4_096);
+            reader.connect(new InetSocketAddress("localhost", node.http().port()));
+            reader.getOutputStream()
+                    .write(READER_REQUESTS.get(i % READER_REQUESTS.size()).getBytes(StandardCharsets.US_ASCII));
+            readers.add(reader);
+        }
+        for (int i = 0; i < 100; i++) {
+            assertStatus(201, node.send("meanwhile"));
+        }
+        for (Socket reader : readers) {
+            reader.close();
+        }
+        eventually("all messages are requeued")
+                .until(() -> node.get("/queues/large").json().path("depth").asInt() == LARGE_MESSAGES);
+        assertThat(node.warnings()).isEmpty();
+    }
+
+    /** Every message has 20 headers. As objects, they would take ten times their encoded size, and each batch a quarter of the heap. */
+    @Test
+    @Tag("campaign")
+    void acceptsConcurrentLargeBatchesWithManyHeaders() throws Exception {
+        // As the Dockerfile starts it, and with the default heap of the harness.
+        NodeProcess node = processes.startSingleNode(Launch.plain().withJvmFlags("-XX:+ExitOnOutOfMemoryError"));
+        String headers = IntStream.range(0, 20)
+                .mapToObj(i -> "\"h" + i + "\":\"v" + i + "\"")
+                .collect(Collectors.joining(","));
+        String body = "{\"messages\":["
+                + String.join(",", Collections.nCopies(20_000, "{\"payload\":1,\"headers\":{" + headers + "}}"))
+                + "]}";
+        HttpClient client =
+                HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+        List<CompletableFuture<HttpResponse<String>>> responses = new ArrayList<>();
+        for (int i = 0; i < 4; i++) {
+            responses.add(client.sendAsync(batch(node, body), BodyHandlers.ofString()));
+        }
+        for (CompletableFuture<HttpResponse<String>> response : responses) {
+            assertThat(response.get().statusCode()).as(response.get().body()).isIn(201, 429);
+        }
+        assertThat(responses).anyMatch(response -> response.join().statusCode() == 201);
+        assertThat(node.terminate()).isZero();
+    }
+
+    private static HttpRequest batch(NodeProcess node, String body) {
+        return HttpRequest.newBuilder(
+                        URI.create("http://" + node.http() + "/queues/headers/messages:batch?timeout=60s"))
+                .header("Content-Type", "application/json")
+                .POST(BodyPublishers.ofString(body))
+                .build();
     }
 }

@@ -14,7 +14,8 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -28,17 +29,17 @@ class KubernetesIT {
     @TempDir
     Path directory;
 
+    @AutoClose
     private ControlPlane cluster;
 
-    @AfterEach
-    void stop() {
-        cluster.close();
+    @BeforeEach
+    void start() throws Exception {
+        cluster = new ControlPlane(directory);
+        cluster.start();
     }
 
     @Test
     void neitherPlacementNorRolloutRisksTheMajority() throws Exception {
-        cluster = new ControlPlane(directory);
-        cluster.start();
         cluster.create(machine("a") + machine("b") + volume(1) + volume(2) + volume(3) + volume(4));
         cluster.create(builtInObjects("statefulset.yaml") + builtInObjects("backup-cronjob.yaml"));
 
@@ -48,8 +49,6 @@ class KubernetesIT {
 
     @Test
     void anApplicationBootstrapsAndRollsOutWithoutASpareMachine() throws Exception {
-        cluster = new ControlPlane(directory);
-        cluster.start();
         cluster.create(machine("a") + machine("b") + machine("c"));
         cluster.create(IntStream.range(0, 7).mapToObj(KubernetesIT::volume).collect(Collectors.joining()));
 

@@ -41,9 +41,9 @@ class LostDirectoryIT extends ThreeNodeFixture {
 
         NodeProcess restarted = cluster.start(0);
 
-        assertThat(restarted.awaitExit()).isEqualTo(1);
-        assertThat(restarted.err()).hasSize(1);
-        assertThat(restarted.err().get(0))
+        assertThat(restarted.fails())
+                .singleElement()
+                .asString()
                 .matches(
                         "node01 belongs to cluster \\S+ \\(leader node0[23], localhost:\\d+\\) but \\./tmp/node01 is empty:"
                                 + " start it without -leader, with -paddr=localhost:\\d+");

@@ -61,8 +61,7 @@ class RecoverIT extends ThreeNodeFixture {
         }
         eventually().until(() -> assignedIds.size() > 1_000);
         NodeProcess early = processes.start("recover " + cluster.directory(SURVIVOR) + " --yes");
-        assertThat(early.awaitExit()).isEqualTo(1);
-        assertThat(early.err()).singleElement().asString().contains("is in use by node node03");
+        assertThat(early.fails()).singleElement().asString().contains("is in use by node node03");
 
         cluster.node(0).kill();
         cluster.node(1).kill();
@@ -88,8 +87,7 @@ class RecoverIT extends ThreeNodeFixture {
 
         Files.move(kept, cluster.directory(1));
         NodeProcess old = cluster.start(1);
-        assertThat(old.awaitExit()).isEqualTo(1);
-        assertThat(old.err())
+        assertThat(old.fails())
                 .anyMatch(line -> line.contains("node03") && line.contains("start this node with an empty one"));
 
         Processes.delete(cluster.directory(1));
@@ -97,8 +95,7 @@ class RecoverIT extends ThreeNodeFixture {
         cluster.rejoin(0);
         cluster.node(SURVIVOR).terminate();
         NodeProcess late = processes.start("recover " + cluster.directory(SURVIVOR) + " --yes");
-        assertThat(late.awaitExit()).isEqualTo(1);
-        assertThat(late.err())
+        assertThat(late.fails())
                 .singleElement()
                 .asString()
                 .containsPattern("is alive, node0[12] leads it|nothing is lost");

@@ -90,8 +90,7 @@ class RunbookIT extends ThreeNodeFixture {
         cluster.node(0).kill();
         damage(0);
         cluster.start(0);
-        assertThat(cluster.node(0).awaitExit()).isEqualTo(1);
-        assertThat(String.join("\n", cluster.node(0).err()))
+        assertThat(String.join("\n", cluster.node(0).fails()))
                 .contains("start the other members, and then this one again")
                 .contains("an older copy would lose")
                 .doesNotContain("from a backup");
@@ -186,8 +185,7 @@ class RunbookIT extends ThreeNodeFixture {
         }
         cluster.node(0).awaitReady();
         cluster.start(2);
-        assertThat(cluster.node(2).awaitExit()).isEqualTo(1);
-        assertThat(String.join("\n", cluster.node(2).err()))
+        assertThat(String.join("\n", cluster.node(2).fails()))
                 .contains("restore again from this directory")
                 .contains("Restore after a disaster");
 
@@ -236,8 +234,7 @@ class RunbookIT extends ThreeNodeFixture {
         String line = "-id=%s -dir=./tmp/copy -raddr=localhost:" + processes.freePort() + " -haddr=localhost:"
                 + processes.freePort() + " -paddr=" + cluster.httpAddress(0);
         NodeProcess copy = processes.start(line.formatted("node02"));
-        assertThat(copy.awaitExit()).isEqualTo(1);
-        assertThat(String.join("\n", copy.err()))
+        assertThat(String.join("\n", copy.fails()))
                 .contains("and runs there: give the node at", "another id and an empty directory");
 
         Processes.delete(processes.directory().resolve("tmp/copy"));

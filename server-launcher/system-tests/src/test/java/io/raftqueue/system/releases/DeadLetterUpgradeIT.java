@@ -17,7 +17,6 @@ import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import org.assertj.core.api.SoftAssertions;
 import org.assertj.core.api.junit.jupiter.InjectSoftAssertions;
 import org.assertj.core.api.junit.jupiter.SoftAssertionsExtension;
@@ -171,8 +170,7 @@ class DeadLetterUpgradeIT extends ProcessFixture {
     }
 
     private CommandRun run(int node, String command) {
-        return CommandRun.queue(
-                Map.of("RAFTQUEUE_SERVER", cluster.httpAddress(node), "HOME", "/nonexistent"), command.split(" "));
+        return CommandRun.against(cluster.httpAddress(node), command.split(" "));
     }
 
     private CommandRun succeeds(int node, String command) {

@@ -72,12 +72,7 @@ class LongJobUpgradeIT extends ProcessFixture {
             job.progress(1); // only logged, or a rollout would dead-letter its jobs
             assertThat(post(job, "progress", "{\"progress\":1}")).contains("upgrade-required", "has progress");
             assertThat(jobs.progress(id, Integer.class)).isNull();
-            CommandRun cancel = CommandRun.queue(
-                    Map.of("HOME", "/nonexistent"),
-                    "cancel",
-                    "early",
-                    "--id=" + id,
-                    "--server=" + cluster.httpAddress(node));
+            CommandRun cancel = CommandRun.against(cluster.httpAddress(node), "cancel", "early", "--id=" + id);
             assertThat(cancel.code()).as(cancel.err()).isOne();
             assertThat(cancel.err()).contains("0.6.0");
             job.ack();

@@ -16,6 +16,7 @@ import io.raftqueue.server.client.CommandRun;
 import io.raftqueue.system.harness.ClusterStats;
 import io.raftqueue.system.harness.Launch;
 import io.raftqueue.system.harness.NodeProcess;
+import io.raftqueue.system.harness.ProcessCluster;
 import io.raftqueue.system.harness.ReleasedJars;
 import io.raftqueue.system.releases.ReleasedClientsIT.Level10Program;
 import io.raftqueue.system.releases.ReleasedClientsIT.Level11Program;
@@ -54,7 +55,7 @@ class ReleasedNodesIT extends ReleaseFixture {
     }
 
     private CommandRun run(String... arguments) {
-        return CommandRun.queue(Map.of("RAFTQUEUE_SERVER", http, "HOME", "/nonexistent"), arguments);
+        return CommandRun.against(http, arguments);
     }
 
     private List<String> succeeds(String... arguments) {
@@ -286,5 +287,32 @@ class ReleasedNodesIT extends ReleaseFixture {
             ClusterStats stats = cluster.stats();
             return stats.isFormed(3) && stats.hasEqualState();
         });
+    }
+
+    /** Release 0.6.0 knows neither standbys nor demotions, but follows a leader that has the {@code voters} option. */
+    @Test
+    @Tag("slow")
+    void aReleasedMemberKeepsItsVoteAndFollowsTheSwapsOfOthers() throws Exception {
+        var four = new ProcessCluster(processes, 4, Launch.plain());
+        NodeProcess leader = four.startWith(0, "-voters=3");
+        NodeProcess released = four.start(1, ReleasedJars.of("2b81866c"));
+        NodeProcess closing = four.startWith(2, "-voters=3");
+        leader.awaitVoters(3);
+        NodeProcess standby = four.startWith(3, "-voters=3");
+        standby.awaitReady();
+        four.store(1, "before");
+
+        assertThat(closing.terminate()).isZero();
+        eventually().until(() -> !released.stat("latest_configuration").contains("node03"));
+        eventually()
+                .untilAsserted(() -> assertThat(leader.warnings())
+                        .anyMatch(line -> line.contains("node02 runs without the voters option")));
+        leader.kill();
+
+        // The released member and the former standby are a majority only if both have followed the swap.
+        assertThat(four.leader()).isIn(1, 3);
+        four.store(1, "after");
+        assertThat(released.voters()).isEqualTo(3);
+        assertThat(four.drain(3)).containsExactly("before", "after");
     }
 }

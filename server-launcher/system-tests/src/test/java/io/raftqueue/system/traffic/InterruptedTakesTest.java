@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 @Tag("deterministic")
 class InterruptedTakesTest {
     private final InterruptedTakes takes = new InterruptedTakes(Duration.ofSeconds(5));
+    private final FifoChecker checker = new FifoChecker();
 
     private static long seconds(long seconds) {
         return TimeUnit.SECONDS.toNanos(seconds);
@@ -20,6 +21,7 @@ class InterruptedTakesTest {
     /** Sends one message per second, and from second 100 takes one per second, except for the missing one. */
     private void history(long messages, long missing) {
         for (long m = 0; m < messages; m++) {
+            checker.sent(m, seconds(m), seconds(m) + 1);
             takes.recordSent(m, seconds(m), seconds(m) + 1);
             if (m != missing) {
                 takes.recordTaken(m, seconds(100 + m), seconds(100 + m) + 1);
@@ -39,20 +41,12 @@ class InterruptedTakesTest {
     @Test
     void undeliveredMessagesAreNoViolationWithoutDrain() {
         history(50, 20);
-        var checker = new FifoChecker();
-        for (long m = 0; m < 50; m++) {
-            checker.sent(m, seconds(m), seconds(m) + 1);
-        }
         checker.foundEmpty(seconds(200), seconds(201));
         assertThat(takes.violationsWithoutDrain(checker)).isEmpty();
     }
 
     @Test
     void lateDeliveryIsExplainedWithoutDrain() {
-        var checker = new FifoChecker();
-        for (long m = 0; m < 50; m++) {
-            checker.sent(m, seconds(m), seconds(m) + 1);
-        }
         history(50, 20);
         takes.recordTaken(20, seconds(140), seconds(140) + 1);
         takes.recordAbandoned(seconds(120), seconds(121));
@@ -171,23 +165,22 @@ class InterruptedTakesTest {
     /** A message taken for an abandoned call is invisible until it is requeued. */
     @Test
     void queueMayAppearEmptyDuringRequeue() {
-        var checker = new FifoChecker();
-        checker.sent(1, seconds(1), seconds(2));
-        takes.recordSent(1, seconds(1), seconds(2));
-        takes.recordTaken(1, seconds(9), seconds(10));
-        takes.recordEmpty(seconds(6), seconds(7));
+        emptyTakeWhileOneMessageWaits();
         takes.recordAbandoned(seconds(5), seconds(6));
         assertThat(takes.violations(checker)).isEmpty();
     }
 
     @Test
     void emptyResultWithoutAbandonedTakeIsViolation() {
-        var checker = new FifoChecker();
+        emptyTakeWhileOneMessageWaits();
+        takes.recordAbandoned(seconds(3), seconds(4));
+        assertThat(takes.violations(checker)).singleElement().asString().startsWith("empty");
+    }
+
+    private void emptyTakeWhileOneMessageWaits() {
         checker.sent(1, seconds(1), seconds(2));
         takes.recordSent(1, seconds(1), seconds(2));
         takes.recordTaken(1, seconds(9), seconds(10));
         takes.recordEmpty(seconds(6), seconds(7));
-        takes.recordAbandoned(seconds(3), seconds(4));
-        assertThat(takes.violations(checker)).singleElement().asString().startsWith("empty");
     }
 }

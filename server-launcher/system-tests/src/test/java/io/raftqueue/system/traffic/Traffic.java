@@ -3,47 +3,97 @@ package io.raftqueue.system.traffic;
 import static io.raftqueue.system.harness.NodeProcess.assertStatus;
 import static io.raftqueue.system.harness.Waits.eventually;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.raftqueue.server.client.NodeClient.Response;
+import io.raftqueue.simulation.FifoChecker;
 import io.raftqueue.system.harness.ProcessCluster;
 import java.io.IOException;
 import java.net.ConnectException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Clients that send numbers to one queue of a cluster, and record when each send was acknowledged. Calls are never retried.
- * The subclasses decide which calls are made, and how their history is checked.
+ * Clients that send numbers to one queue of a cluster, with every call recorded for the FIFO checker. Calls are never retried.
+ * A send rejected as not applied (429, 503, 507) must never be delivered. After any other failure, or no response, the outcome
+ * is unknown.
  */
-public abstract class Traffic {
+public final class Traffic implements AutoCloseable {
     /** The status of a request that reached a node, which then went down. It may have been applied. */
-    static final int NO_RESPONSE = 0;
+    private static final int NO_RESPONSE = 0;
 
     /** The status of a request that was never sent, because its node was down. */
-    static final int NOT_CONNECTED = -1;
+    private static final int NOT_CONNECTED = -1;
 
-    final ProcessCluster cluster;
-    final ClientThreads threads = new ClientThreads();
-    final AtomicLong numbers;
+    private static final Set<Integer> NOT_APPLIED = Set.of(NOT_CONNECTED, 429, 503, 507);
 
+    /** Short, so that a client resumes soon after a fault. */
+    private static final String DEADLINE = "timeout=2s";
+
+    private static final long TAKE_PERIOD_MILLIS = 50;
+
+    private final ProcessCluster cluster;
+    private final AtomicLong numbers = new AtomicLong();
     private final List<Long> acknowledgedAt = new ArrayList<>();
     private final Map<Integer, Integer> statusCounts = new TreeMap<>();
+    private final FifoChecker history = new FifoChecker();
 
-    Traffic(ProcessCluster cluster, AtomicLong numbers) {
+    /** A take times out after 2 s. */
+    private final InterruptedTakes interruptedTakes = new InterruptedTakes(Duration.ofSeconds(5));
+
+    private ClientThreads threads = new ClientThreads();
+    private long taken;
+
+    private Traffic(ProcessCluster cluster) {
         this.cluster = cluster;
-        this.numbers = numbers;
     }
 
-    abstract void recordSend(long number, int status, long called, long returned);
+    /**
+     * Starts producers, with no consumer before the end.
+     *
+     * @param perSecond the total rate of all clients, or 0 for unthrottled
+     */
+    public static Traffic on(ProcessCluster cluster, List<Integer> nodes, int clients, int perSecond) {
+        var traffic = new Traffic(cluster);
+        traffic.continueWith(nodes, clients, perSecond);
+        return traffic;
+    }
 
-    /** @param taken empty if the queue was */
-    abstract void recordTake(List<Long> taken, long called, long returned);
+    /** Starts other producers in the same history. The earlier clients must have been stopped. */
+    public void continueWith(List<Integer> nodes, int clients, int perSecond) {
+        threads = new ClientThreads();
+        long periodNanos = perSecond == 0 ? 0 : TimeUnit.SECONDS.toNanos(clients) / perSecond;
+        for (int i = 0; i < clients; i++) {
+            int node = nodes.get(i % nodes.size());
+            threads.repeatEvery("load" + i, periodNanos, () -> send(node, "/send"));
+        }
+    }
+
+    /**
+     * Starts producers on all three nodes, plus one consumer. Their calls have short timeouts.
+     *
+     * @param perNode the number of senders on each node
+     * @param periodMillis the pause between two sends of one sender
+     */
+    public static Traffic withConsumer(ProcessCluster cluster, int perNode, long periodMillis) {
+        var traffic = new Traffic(cluster);
+        for (int i = 0; i < 3 * perNode; i++) {
+            int node = i % 3;
+            traffic.threads.repeat("sender" + i, periodMillis, () -> traffic.send(node, "/send?" + DEADLINE));
+        }
+        var round = new AtomicLong();
+        traffic.threads.repeat("taker", TAKE_PERIOD_MILLIS, () -> traffic.takeOne((int) (round.incrementAndGet() % 3)));
+        return traffic;
+    }
 
     /** Sends the next number. */
-    final void send(int node, String path) throws InterruptedException {
+    private void send(int node, String path) throws InterruptedException {
         long number = numbers.incrementAndGet();
         long called = System.nanoTime();
         int status;
@@ -54,33 +104,62 @@ public abstract class Traffic {
         } catch (IOException e) {
             status = e instanceof ConnectException ? NOT_CONNECTED : NO_RESPONSE;
         }
-        long returned = System.nanoTime();
-        recordSend(number, status, called, returned);
-        synchronized (this) {
-            statusCounts.merge(status, 1, Integer::sum);
-            if (status == 201) {
-                acknowledgedAt.add(returned);
-            }
+        recordSend(number, status, called, System.nanoTime());
+    }
+
+    private synchronized void recordSend(long number, int status, long called, long returned) {
+        statusCounts.merge(status, 1, Integer::sum);
+        if (status == 201) {
+            acknowledgedAt.add(returned);
+            interruptedTakes.recordSent(number, called, returned);
+            history.sent(number, called, returned);
+        } else if (!NOT_APPLIED.contains(status)) {
+            interruptedTakes.recordMaybeSent(number, called);
+            history.maybeSent(number, called);
         }
     }
 
+    private void takeOne(int node) throws InterruptedException {
+        long called = System.nanoTime();
+        try {
+            switch (take(node, DEADLINE).status()) {
+                case 200, 204, 404, 429, 503, 507 -> {}
+                default -> recordUnknownTake(called);
+            }
+        } catch (ConnectException e) {
+            // the request was never sent
+        } catch (IOException e) {
+            recordUnknownTake(called);
+        }
+    }
+
+    private synchronized void recordUnknownTake(long called) {
+        interruptedTakes.recordInterrupted(called);
+        history.maybeTaken();
+    }
+
     /** Takes messages, records the take if it has succeeded, and returns its response. */
-    final Response take(int node, String query) throws IOException, InterruptedException {
+    private Response take(int node, String query) throws IOException, InterruptedException {
         long called = System.nanoTime();
         Response response = cluster.node(node).post("/queues/default/receive?" + query, "");
         long returned = System.nanoTime();
         if (response.status() == 200 || response.status() == 204) {
-            List<Long> taken = new ArrayList<>();
-            response.json()
-                    .path("messages")
-                    .forEach(message -> taken.add(message.at("/payload/content").asLong()));
-            recordTake(taken, called, returned);
+            recordTake(response.json().path("messages"), called, returned);
         }
         return response;
     }
 
+    private synchronized void recordTake(JsonNode messages, long called, long returned) {
+        if (messages.isEmpty()) {
+            interruptedTakes.recordEmpty(called, returned);
+        }
+        messages.forEach(message ->
+                interruptedTakes.recordTaken(message.at("/payload/content").asLong(), called, returned));
+        taken += messages.size();
+    }
+
     /** Takes up to {@code max} messages at a time until the queue is empty. */
-    public final void drain(int node, int max) throws IOException, InterruptedException {
+    public void drain(int node, int max) throws IOException, InterruptedException {
         Response response;
         do {
             response = take(node, "max=" + max);
@@ -88,33 +167,68 @@ public abstract class Traffic {
         assertStatus(204, response);
     }
 
+    /** Stops the clients, drains the queue through this node and returns the violations found in the history. */
+    public List<String> drainAndCheck(int node) throws Exception {
+        return drainAndCheck(List.of(node), 1);
+    }
+
+    /** The same, with this many concurrent takers, which are spread over the nodes. */
+    public List<String> drainAndCheck(List<Integer> nodes, int takers) throws Exception {
+        stop();
+        List<Callable<Void>> tasks = new ArrayList<>();
+        for (int i = 0; i < takers; i++) {
+            int node = nodes.get(i % nodes.size());
+            tasks.add(() -> {
+                drain(node, 100);
+                return null;
+            });
+        }
+        ClientThreads.runAll(takers, tasks);
+        return violations();
+    }
+
+    /** Returns the violations in the history. Call it once, when the queue has been drained. */
+    public synchronized List<String> violations() {
+        return interruptedTakes.violations(history);
+    }
+
     /** Waits for the calls in flight, and makes no more. */
-    public final void stop() throws InterruptedException {
+    public void stop() throws InterruptedException {
         threads.stop();
     }
 
-    public final synchronized int acknowledged() {
+    /** Stops the clients without waiting for them, because their nodes are gone. */
+    public void abandon() {
+        threads.close();
+    }
+
+    @Override
+    public void close() throws InterruptedException {
+        stop();
+    }
+
+    public synchronized int acknowledged() {
         return acknowledgedAt.size();
     }
 
     /** Waits until more than this many further sends have been acknowledged. */
-    public final void awaitSends(int count) {
+    public void awaitSends(int count) {
         int before = acknowledged();
         eventually(count + " more acknowledged sends").until(() -> acknowledged() > before + count);
     }
 
     /** Returns the number of sends that were not acknowledged. */
-    public final synchronized int failed() {
+    public synchronized int failed() {
         return statusCounts.values().stream().mapToInt(count -> count).sum() - acknowledged();
     }
 
     /** Returns the acknowledgements per second in this interval of {@link System#nanoTime()}. */
-    public final double perSecond(long from, long to) {
+    public double perSecond(long from, long to) {
         return acknowledgedBetween(from, to).size() * 1e9 / (to - from);
     }
 
     /** Returns the longest time without an acknowledgement in this interval, in milliseconds. */
-    public final long longestGapMillis(long from, long to) {
+    public long longestGapMillis(long from, long to) {
         long last = from;
         long longest = 0;
         for (long at : acknowledgedBetween(from, to)) {
@@ -133,6 +247,12 @@ public abstract class Traffic {
 
     @Override
     public synchronized String toString() {
-        return "%d sends acknowledged, send statuses %s".formatted(acknowledged(), statusCounts);
+        return "%d sends acknowledged, send statuses %s, %d taken, %d outstanding, %d takes with unknown outcome"
+                .formatted(acknowledged(), statusCounts, taken, interruptedTakes.missing(), interruptedTakes.count());
+    }
+
+    /** Describes whether the interrupted takes account for the messages missing after draining. */
+    public synchronized String describeMissing() {
+        return interruptedTakes.toString();
     }
 }
