@@ -56,7 +56,7 @@ class BusyDiskTest {
             byte[] left = new byte[0];
             for (int owner = 1; owner <= 5; owner++) {
                 SlowDisk slow = new SlowDisk(disk);
-                LogQueueModel model = LogQueueModel.open(slow);
+                LogQueueModel model = LogQueueModel.open(slow.directory);
                 assertThat(LogQueueModel.encode(model.queues))
                         .as("state of owner %s", owner)
                         .isEqualTo(left);

@@ -24,7 +24,7 @@ class ClosedWhileReclaimingTest {
     void closeWaitsForRunningCompaction() throws Exception {
         SimulatedDisk disk = new SimulatedDisk();
         SlowDisk slow = new SlowDisk(disk);
-        LogFixture f = LogQueueModel.openLog(slow);
+        LogFixture f = LogQueueModel.openLog(slow.directory);
         leaveTwoOfThirtyInCompactedFiles(f.log);
         CountDownLatch resume = new CountDownLatch(1);
         var compacting = slow.stallBefore(operation -> operation.startsWith("create carried-"), resume);
@@ -49,13 +49,13 @@ class ClosedWhileReclaimingTest {
     @Test
     void readerOfDeletedSegmentFindsCompactedCopy() throws IOException {
         SlowDisk slow = new SlowDisk(new SimulatedDisk());
-        LogQueueModel model = LogQueueModel.open(slow);
+        LogQueueModel model = LogQueueModel.open(slow.directory);
         model.send(2, 1, 33);
         model.sendEntries(100, 1, 4, 150);
         model.take(1, 400);
         model.snapshot();
         model.close(); // clears the caches
-        LogFixture f = LogQueueModel.openLog(slow);
+        LogFixture f = LogQueueModel.openLog(slow.directory);
         String first = SegmentHeader.fileName(1);
         slow.before(("read " + first)::equals, () -> {
             LogFixture.reclaim(f.log, 4);
@@ -63,7 +63,7 @@ class ClosedWhileReclaimingTest {
         });
         new LogQueueModel(f.log).checkBodies("while the first file is deleted");
         assertThat(f.log.failure()).isNull();
-        assertThat(slow.list()).as("the first file was deleted").doesNotContain(first);
+        assertThat(slow.directory.list()).as("the first file was deleted").doesNotContain(first);
     }
 
     private static void leaveTwoOfThirtyInCompactedFiles(SegmentedLog log) {

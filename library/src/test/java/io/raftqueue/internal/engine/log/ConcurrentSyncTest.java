@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Timeout;
 class ConcurrentSyncTest {
     private final SimulatedDisk disk = new SimulatedDisk();
     private final SlowDisk slow = new SlowDisk(disk);
-    private final LogFixture f = LogFixture.open(slow, LogFixture.SMALL.withTailCacheBytes(0));
+    private final LogFixture f = LogFixture.open(slow.directory, LogFixture.SMALL.withTailCacheBytes(0));
     private final CountDownLatch resume = new CountDownLatch(1);
 
     @AfterEach

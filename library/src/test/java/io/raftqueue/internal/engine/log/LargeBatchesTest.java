@@ -63,7 +63,7 @@ class LargeBatchesTest {
         SlowDisk disk = new SlowDisk(new SimulatedDisk());
         int segment = 8 << 20;
         int queues = 50;
-        try (LogQueueModel model = LogQueueModel.open(disk, OPTIONS.withSegmentBytes(segment))) {
+        try (LogQueueModel model = LogQueueModel.open(disk.directory, OPTIONS.withSegmentBytes(segment))) {
             int rounds = 100;
             for (int round = 0; round < rounds; round++) {
                 for (int queue = 1; queue <= queues; queue++) {
@@ -90,7 +90,7 @@ class LargeBatchesTest {
     @Test
     void largestBatchFitsIntoPreallocatedSegment() {
         SlowDisk disk = new SlowDisk(new SimulatedDisk());
-        try (LogFixture f = LogFixture.open(disk, LogOptions.defaults(), LogQueueModel.BODIES)) {
+        try (LogFixture f = LogFixture.open(disk.directory, LogOptions.defaults(), LogQueueModel.BODIES)) {
             f.log.append(LogFixture.entries(1, 20, 1, 1 << 20)); // the first segments of a log are small
             AtomicInteger discarded = new AtomicInteger();
             disk.before(

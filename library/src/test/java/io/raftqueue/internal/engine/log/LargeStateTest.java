@@ -81,13 +81,13 @@ class LargeStateTest {
     void largestStateIsReadAndSentAndALargerOneIsRefused() throws IOException {
         SlowDisk disk = new SlowDisk(NioDirectory.open(directory));
         disk.skipZerosOfSnapshots();
-        try (LogFixture f = LogFixture.open(disk)) {
+        try (LogFixture f = LogFixture.open(disk.directory)) {
             SnapshotStreamingTest.publish(f.log, zeros(TransferFormat.MAX_STATE_BYTES));
             assertThatThrownBy(() -> SnapshotStreamingTest.publish(f.log, zeros(TransferFormat.MAX_STATE_BYTES + 1)))
                     .isInstanceOf(NoSpaceException.class)
                     .hasMessageContainingAll("too large for its format", "The previous snapshot remains");
             assertThat(f.log.failure()).isNull();
-            assertThat(disk.list()).noneMatch(name -> name.endsWith(".snap.tmp"));
+            assertThat(disk.directory.list()).noneMatch(name -> name.endsWith(".snap.tmp"));
         }
         try (LogFixture f = open(directory);
                 OutgoingSnapshot source = f.log.openSnapshotSource(snapshot -> List.of())) {

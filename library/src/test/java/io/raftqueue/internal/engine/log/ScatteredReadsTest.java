@@ -44,7 +44,7 @@ class ScatteredReadsTest {
 
         Node(LogOptions options) {
             this.options = options;
-            this.fixture = LogFixture.open(disk, options, CommandCodec::locate);
+            this.fixture = LogFixture.open(disk.directory, options, CommandCodec::locate);
         }
 
         static Node withBacklog(LogOptions options, int messages, int batch) {
@@ -79,7 +79,7 @@ class ScatteredReadsTest {
 
         Node restart() {
             fixture.close();
-            fixture = LogFixture.open(disk, options, CommandCodec::locate);
+            fixture = LogFixture.open(disk.directory, options, CommandCodec::locate);
             return this;
         }
 
@@ -203,7 +203,8 @@ class ScatteredReadsTest {
 
     private static LogComponents components(Node node) throws IOException {
         node.fixture.close();
-        return new LogComponents(node.disk, LogFixture.INCARNATION, node.options, CommandCodec::locate, Runnable::run);
+        return new LogComponents(
+                node.disk.directory, LogFixture.INCARNATION, node.options, CommandCodec::locate, Runnable::run);
     }
 
     /** The ratio is that of 3 million messages to the limit for a heap of 256 MB. */

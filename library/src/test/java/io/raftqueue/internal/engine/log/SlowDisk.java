@@ -2,24 +2,35 @@ package io.raftqueue.internal.engine.log;
 
 import io.raftqueue.internal.engine.log.disk.DiskDirectory;
 import io.raftqueue.internal.engine.log.disk.DiskFile;
+import io.raftqueue.simulation.Proxies;
 import io.raftqueue.simulation.Threads;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Method;
 import java.nio.ByteBuffer;
-import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * A disk that can stall one operation by running a task before it, on the calling thread. Operations are named like
  * "create name", "write name", "read name", "force name", "rename from to", "delete name", "sync". Other threads can
  * use the disk meanwhile. An {@link UncheckedIOException} from the task fails the operation.
  */
-final class SlowDisk implements DiskDirectory {
+final class SlowDisk {
+    private static final Set<String> STALLABLE =
+            Set.of("create", "open", "write", "read", "force", "rename", "delete", "sync");
+
     private record Delay(Predicate<String> operation, Runnable task) {}
+
+    /** The view of the disk whose operations can be stalled. */
+    final DiskDirectory directory;
 
     private final DiskDirectory disk;
     private final AtomicReference<Delay> next = new AtomicReference<>();
@@ -30,6 +41,7 @@ final class SlowDisk implements DiskDirectory {
 
     SlowDisk(DiskDirectory disk) {
         this.disk = disk;
+        directory = wrap(DiskDirectory.class, disk);
     }
 
     /** Runs the task before the next operation of this kind, once. */
@@ -71,145 +83,41 @@ final class SlowDisk implements DiskDirectory {
         }
     }
 
-    @Override
-    public String path() {
-        return disk.path();
+    private <T> T wrap(Class<T> type, T target) {
+        return Proxies.of(type, (proxy, method, arguments) -> {
+            if (method.isDefault()) { // so that each of its reads and writes is an operation
+                return InvocationHandler.invokeDefault(proxy, method, arguments);
+            }
+            if (method.getName().equals("equals")) {
+                return proxy == arguments[0];
+            }
+            Object result = perform(target, method, arguments == null ? new Object[0] : arguments);
+            return result instanceof DiskFile file ? wrap(DiskFile.class, file) : result;
+        });
     }
 
-    @Override
-    public DiskFile create(String name) throws IOException {
-        beforeOperation("create " + name);
-        synchronized (disk) {
-            return new SlowFile(disk.create(name));
-        }
-    }
-
-    @Override
-    public DiskFile open(String name) throws IOException {
-        beforeOperation("open " + name);
-        synchronized (disk) {
-            return new SlowFile(disk.open(name));
-        }
-    }
-
-    @Override
-    public void rename(String from, String to) throws IOException {
-        beforeOperation("rename " + from + " " + to);
-        synchronized (disk) {
-            disk.rename(from, to);
-        }
-    }
-
-    @Override
-    public void delete(String name) throws IOException {
-        beforeOperation("delete " + name);
-        synchronized (disk) {
-            disk.delete(name);
-        }
-    }
-
-    @Override
-    public List<String> list() throws IOException {
-        synchronized (disk) {
-            return disk.list();
-        }
-    }
-
-    @Override
-    public void sync() throws IOException {
-        beforeOperation("sync");
-        synchronized (disk) {
-            disk.sync();
-        }
-    }
-
-    @Override
-    public String lock(String owner) throws IOException {
-        synchronized (disk) {
-            return disk.lock(owner);
-        }
-    }
-
-    @Override
-    public String lockedBy() throws IOException {
-        return disk.lockedBy();
-    }
-
-    @Override
-    public long usableBytes() throws IOException {
-        synchronized (disk) {
-            return disk.usableBytes();
-        }
-    }
-
-    @Override
-    public long totalBytes() throws IOException {
-        return disk.totalBytes();
-    }
-
-    @Override
-    public void close() {
-        synchronized (disk) {
-            disk.close();
-        }
-    }
-
-    private final class SlowFile implements DiskFile {
-        private final DiskFile file;
-
-        SlowFile(DiskFile file) {
-            this.file = file;
-        }
-
-        @Override
-        public String name() {
-            return file.name();
-        }
-
-        @Override
-        public long size() throws IOException {
-            synchronized (disk) {
-                return file.size();
+    private Object perform(Object target, Method method, Object[] arguments) throws Throwable {
+        String verb = method.getName();
+        if (STALLABLE.contains(verb)) {
+            Stream<?> names = target instanceof DiskFile file ? Stream.of(file.name()) : Stream.of(arguments);
+            String operation = verb + names.map(name -> " " + name).collect(Collectors.joining());
+            beforeOperation(operation);
+            if (skipZeros && operation.startsWith("write snapshot-")) {
+                var source = (ByteBuffer) arguments[0];
+                int length = source.remaining();
+                if (source.equals(ByteBuffer.allocate(length))) {
+                    source.position(source.limit());
+                    return length;
+                }
             }
         }
-
-        @Override
-        public int write(ByteBuffer source, long position) throws IOException {
-            beforeOperation("write " + name());
-            int length = source.remaining();
-            if (skipZeros && name().startsWith("snapshot-") && source.equals(ByteBuffer.allocate(length))) {
-                source.position(source.limit());
-                return length;
-            }
-            synchronized (disk) {
-                return file.write(source, position);
-            }
-        }
-
-        @Override
-        public int read(ByteBuffer target, long position) throws IOException {
-            beforeOperation("read " + name());
-            synchronized (disk) {
-                int read = file.read(target, position);
-                bytesRead.addAndGet(read);
+        synchronized (disk) {
+            Object result = Proxies.forward(target, method, arguments);
+            if (verb.equals("read")) {
+                bytesRead.addAndGet((int) result);
                 reads.incrementAndGet();
-                return read;
             }
-        }
-
-        @Override
-        public void force() throws IOException {
-            beforeOperation("force " + name());
-            synchronized (disk) {
-                file.force();
-            }
-        }
-
-        @Override
-        public void close() {
-            synchronized (disk) {
-                file.close();
-            }
+            return result;
         }
     }
 }

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Timeout;
 class TruncationDuringSnapshotTest {
     private final SimulatedDisk disk = new SimulatedDisk();
     private final SlowDisk slow = new SlowDisk(disk);
-    private final LogQueueModel model = LogQueueModel.open(slow);
+    private final LogQueueModel model = LogQueueModel.open(slow.directory);
 
     private void appendUncommitted(int entries) {
         long first = model.log.lastIndex() + 1;

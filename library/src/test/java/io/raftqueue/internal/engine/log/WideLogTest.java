@@ -57,7 +57,7 @@ class WideLogTest {
             this.files = files;
             this.disk = new SlowDisk(files);
             this.queues = queues;
-            this.log = LogFixture.open(disk, options, BODIES).log;
+            this.log = LogFixture.open(disk.directory, options, BODIES).log;
             this.sent = log.snapshot() == null
                     ? 0
                     : log.snapshot().state().toBuffer().getLong();

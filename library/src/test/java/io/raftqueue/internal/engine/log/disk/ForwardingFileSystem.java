@@ -1,8 +1,8 @@
 package io.raftqueue.internal.engine.log.disk;
 
+import io.raftqueue.simulation.Proxies;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.nio.file.FileStore;
@@ -28,19 +28,14 @@ public abstract class ForwardingFileSystem extends FileSystem {
                     arguments[i] = unwrap(path);
                 }
             }
-            try {
-                Object result = method.invoke(real, arguments);
-                return result instanceof Path path ? system.wrap(path) : result;
-            } catch (InvocationTargetException e) {
-                throw e.getCause();
-            }
+            Object result = Proxies.forward(real, method, arguments);
+            return result instanceof Path path ? system.wrap(path) : result;
         }
     }
 
     /** Returns the same location in this file system. */
     public Path wrap(Path real) {
-        return (Path) Proxy.newProxyInstance(
-                ForwardingFileSystem.class.getClassLoader(), new Class<?>[] {Path.class}, new Forwarder(this, real));
+        return Proxies.of(Path.class, new Forwarder(this, real));
     }
 
     static Path unwrap(Path path) {
