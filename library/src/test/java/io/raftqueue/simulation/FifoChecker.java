@@ -1,13 +1,13 @@
 package io.raftqueue.simulation;
 
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 
 /**
  * Checks that a history of sends and takes is linearizable with respect to a FIFO queue (Henzinger, Sezgin, Vafeiadis:
@@ -126,19 +126,20 @@ public final class FifoChecker {
     private static void checkOrder(List<Send> seen, Map<Long, Take> takeOf, List<String> violations) {
         List<Send> byReturn = new ArrayList<>(seen);
         byReturn.sort(Comparator.comparingLong(Send::returned));
-        long[] returned = new long[byReturn.size()];
-        Send[] latest = new Send[byReturn.size()];
-        for (int i = 0; i < returned.length; i++) {
-            Send s = byReturn.get(i);
-            returned[i] = s.returned();
-            boolean later = i == 0 || takeCall(s, takeOf) > takeCall(latest[i - 1], takeOf);
-            latest[i] = later ? s : latest[i - 1];
+        // By time: of the sends that had returned by then, the one whose take started last.
+        var takenLast = new TreeMap<Long, Send>();
+        Send latest = null;
+        for (Send s : byReturn) {
+            if (latest == null || takeCall(s, takeOf) > takeCall(latest, takeOf)) {
+                latest = s;
+                takenLast.put(s.returned(), s);
+            }
         }
         for (Send b : seen) {
             Take takeB = takeOf.get(b.value());
-            int before = lowerBound(returned, b.called()) - 1;
-            if (before >= 0 && takeB != null && takeCall(latest[before], takeOf) > takeB.returned()) {
-                Send a = latest[before];
+            Map.Entry<Long, Send> before = takenLast.lowerEntry(b.called());
+            if (before != null && takeCall(before.getValue(), takeOf) > takeB.returned()) {
+                Send a = before.getValue();
                 violations.add("order: " + a + " was sent before " + b + ", but delivered after it: "
                         + takeOf.get(a.value()) + " after " + takeB);
                 return;
@@ -169,20 +170,17 @@ public final class FifoChecker {
             }
         }
         full.sort(Comparator.comparingLong(Interval::from));
-        List<Interval> union = new ArrayList<>();
+        var union = new TreeMap<Long, Long>(); // the end of each interval, by its start
         for (Interval i : full) {
-            Interval last = union.isEmpty() ? null : union.get(union.size() - 1);
-            if (last != null && i.from() < last.to()) {
-                union.set(union.size() - 1, new Interval(last.from(), Math.max(last.to(), i.to())));
-            } else {
-                union.add(i);
-            }
+            boolean overlaps = !union.isEmpty() && i.from() < union.lastEntry().getValue();
+            long start = overlaps ? union.lastKey() : i.from();
+            union.merge(start, i.to(), Math::max);
         }
-        long[] starts = union.stream().mapToLong(Interval::from).toArray();
         for (Interval e : empties) {
-            int at = lowerBound(starts, e.from()) - 1;
-            if (at >= 0 && union.get(at).to() > e.to()) {
-                violations.add("empty: found empty in " + e + ", though it was never empty in " + union.get(at));
+            Map.Entry<Long, Long> before = union.lowerEntry(e.from());
+            if (before != null && before.getValue() > e.to()) {
+                var neverEmpty = new Interval(before.getKey(), before.getValue());
+                violations.add("empty: found empty in " + e + ", though it was never empty in " + neverEmpty);
                 return;
             }
         }
@@ -191,14 +189,5 @@ public final class FifoChecker {
     private static long takeCall(Send s, Map<Long, Take> takeOf) {
         Take t = takeOf.get(s.value());
         return t == null ? NEVER : t.called();
-    }
-
-    /** Returns the number of elements smaller than the value. */
-    private static int lowerBound(long[] sorted, long value) {
-        int at = Arrays.binarySearch(sorted, value);
-        while (at > 0 && sorted[at - 1] == value) {
-            at--;
-        }
-        return at >= 0 ? at : -at - 1;
     }
 }

@@ -1,6 +1,5 @@
 package io.raftqueue.system.chaos;
 
-import io.raftqueue.simulation.FifoChecker;
 import io.raftqueue.system.traffic.InterruptedTakes;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -20,7 +19,6 @@ final class History {
     /** A take times out after 60 s, and its client waits longer than that. */
     private static final Duration TAKE_APPEND_WINDOW = Duration.ofSeconds(65);
 
-    private final FifoChecker checker = new FifoChecker();
     private final InterruptedTakes interrupted = new InterruptedTakes(TAKE_APPEND_WINDOW);
     /** Violations that the clients detected themselves. */
     private final List<String> violations = new ArrayList<>();
@@ -75,12 +73,10 @@ final class History {
                 acknowledged++;
                 interrupted.recordSent(value, called, returned);
                 acknowledgedAt.add(returned);
-                checker.sent(value, called, returned);
             }
             case "u" -> {
                 unknownSends++;
                 interrupted.recordMaybeSent(value, called);
-                checker.maybeSent(value, called);
             }
             default -> {} // if it is delivered anyway, the checker reports it as never sent
         }
@@ -96,12 +92,9 @@ final class History {
             case "u", "c" -> {
                 unknownTakes += outcome.equals("u") ? 1 : 0;
                 interrupted.recordInterrupted(called);
-                checker.maybeTaken();
             }
             case "x" -> {} // not applied
-            case "n" -> {
-                interrupted.recordAbandoned(called, returned);
-            }
+            case "n" -> interrupted.recordAbandoned(called, returned);
             default -> {
                 taken++;
                 long value = Long.parseLong(outcome.substring(1));
@@ -117,7 +110,7 @@ final class History {
      */
     List<String> violations(boolean drained) {
         List<String> all = new ArrayList<>(violations);
-        all.addAll(drained ? interrupted.violations(checker) : interrupted.violationsWithoutDrain(checker));
+        all.addAll(drained ? interrupted.violations() : interrupted.violationsWithoutDrain());
         return all;
     }
 

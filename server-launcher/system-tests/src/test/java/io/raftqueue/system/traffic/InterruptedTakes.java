@@ -17,12 +17,13 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Explains missing and late messages by takes that were interrupted. It is unknown whether an interrupted take removed
- * a message. Each may have removed one, but only the one at the head of the queue while the take was in flight. So
- * every acknowledged message that was never delivered needs its own interrupted take, which started before any later
- * message was delivered and not long before the earlier messages were requested. The same holds for a message delivered
- * late: the node removed it in order for a caller who was told that the outcome is unknown, and gave it to the next
- * caller.
+ * Feeds a history to a {@link FifoChecker}, and explains missing and late messages by takes that were interrupted.
+ *
+ * <p>It is unknown whether an interrupted take removed a message. Each may have removed one, but only the one at the
+ * head of the queue while the take was in flight. So every acknowledged message that was never delivered needs its own
+ * interrupted take, which started before any later message was delivered and not long before the earlier messages were
+ * requested. The same holds for a message delivered late: the node removed it in order for a caller who was told that
+ * the outcome is unknown, and gave it to the next caller.
  *
  * <p>A caller that abandoned its take and was told that nothing was removed loses no message. A message taken on its
  * behalf goes to another caller or back to its old position, so it may be delivered late and is invisible in the
@@ -38,6 +39,7 @@ public final class InterruptedTakes {
 
     private record Taken(long number, Interval take) {}
 
+    private final FifoChecker history = new FifoChecker();
     private final Map<Long, Interval> sends = new HashMap<>();
     private final Map<Long, Interval> unknownSends = new HashMap<>();
     private final Map<Long, Interval> takes = new HashMap<>();
@@ -58,11 +60,13 @@ public final class InterruptedTakes {
 
     public void recordSent(long number, long called, long returned) {
         sends.put(number, new Interval(called, returned));
+        history.sent(number, called, returned);
     }
 
     /** Records a send with an unknown outcome. Its message is never missing or late, but it may overtake another. */
     public void recordMaybeSent(long number, long called) {
         unknownSends.put(number, new Interval(called, Long.MAX_VALUE));
+        history.maybeSent(number, called);
     }
 
     public void recordTaken(long number, long called, long returned) {
@@ -73,6 +77,7 @@ public final class InterruptedTakes {
 
     public void recordInterrupted(long called) {
         interrupted.add(called);
+        history.maybeTaken();
     }
 
     /** Records a take that was cancelled or rejected as not applied. */
@@ -107,8 +112,8 @@ public final class InterruptedTakes {
      * Returns the violations in a history whose queue was drained at the end. Reports the takes to the checker, which
      * has already recorded everything else, and adds the losses that merely counting interrupted takes would miss.
      */
-    public List<String> violations(FifoChecker history) {
-        reportTo(history, explained(true));
+    public List<String> violations() {
+        reportTakes(explained(true));
         List<String> violations = new ArrayList<>(history.violations());
         if (!unexplained().isEmpty()) {
             violations.add("lost: " + this);
@@ -117,8 +122,8 @@ public final class InterruptedTakes {
     }
 
     /** Returns the violations in a history whose queue was not drained, so undelivered messages prove nothing. */
-    public List<String> violationsWithoutDrain(FifoChecker history) {
-        reportTo(history, explained(false));
+    public List<String> violationsWithoutDrain() {
+        reportTakes(explained(false));
         for (int i = missing(); i > 0; i--) {
             history.maybeTaken();
         }
@@ -129,7 +134,7 @@ public final class InterruptedTakes {
      * Reports the takes to the checker. A message that an interrupted take removed and a later caller received left the
      * queue during the interrupted take.
      */
-    private void reportTo(FifoChecker history, Map<Long, Long> removedBy) {
+    private void reportTakes(Map<Long, Long> removedBy) {
         for (Taken taken : deliveries) {
             Interval take = taken.take();
             history.taken(taken.number(), removedBy.getOrDefault(taken.number(), take.from()), take.to());

@@ -2,7 +2,6 @@ package io.raftqueue.system.traffic;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftqueue.simulation.FifoChecker;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -12,7 +11,6 @@ import org.junit.jupiter.api.Test;
 @Tag("deterministic")
 class InterruptedTakesTest {
     private final InterruptedTakes takes = new InterruptedTakes(Duration.ofSeconds(5));
-    private final FifoChecker checker = new FifoChecker();
 
     private static long seconds(long seconds) {
         return TimeUnit.SECONDS.toNanos(seconds);
@@ -21,7 +19,6 @@ class InterruptedTakesTest {
     /** Sends one message per second, and from second 100 takes one per second, except for the missing one. */
     private void history(long messages, long missing) {
         for (long m = 0; m < messages; m++) {
-            checker.sent(m, seconds(m), seconds(m) + 1);
             takes.recordSent(m, seconds(m), seconds(m) + 1);
             if (m != missing) {
                 takes.recordTaken(m, seconds(100 + m), seconds(100 + m) + 1);
@@ -41,8 +38,8 @@ class InterruptedTakesTest {
     @Test
     void undeliveredMessagesAreNoViolationWithoutDrain() {
         history(50, 20);
-        checker.foundEmpty(seconds(200), seconds(201));
-        assertThat(takes.violationsWithoutDrain(checker)).isEmpty();
+        takes.recordEmpty(seconds(200), seconds(201));
+        assertThat(takes.violationsWithoutDrain()).isEmpty();
     }
 
     @Test
@@ -50,7 +47,7 @@ class InterruptedTakesTest {
         history(50, 20);
         takes.recordTaken(20, seconds(140), seconds(140) + 1);
         takes.recordAbandoned(seconds(120), seconds(121));
-        assertThat(takes.violationsWithoutDrain(checker)).isEmpty();
+        assertThat(takes.violationsWithoutDrain()).isEmpty();
     }
 
     @Test
@@ -167,18 +164,17 @@ class InterruptedTakesTest {
     void queueMayAppearEmptyDuringRequeue() {
         emptyTakeWhileOneMessageWaits();
         takes.recordAbandoned(seconds(5), seconds(6));
-        assertThat(takes.violations(checker)).isEmpty();
+        assertThat(takes.violations()).isEmpty();
     }
 
     @Test
     void emptyResultWithoutAbandonedTakeIsViolation() {
         emptyTakeWhileOneMessageWaits();
         takes.recordAbandoned(seconds(3), seconds(4));
-        assertThat(takes.violations(checker)).singleElement().asString().startsWith("empty");
+        assertThat(takes.violations()).singleElement().asString().startsWith("empty");
     }
 
     private void emptyTakeWhileOneMessageWaits() {
-        checker.sent(1, seconds(1), seconds(2));
         takes.recordSent(1, seconds(1), seconds(2));
         takes.recordTaken(1, seconds(9), seconds(10));
         takes.recordEmpty(seconds(6), seconds(7));

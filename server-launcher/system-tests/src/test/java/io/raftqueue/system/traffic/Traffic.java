@@ -5,7 +5,6 @@ import static io.raftqueue.system.harness.Waits.eventually;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.raftqueue.server.client.NodeClient.Response;
-import io.raftqueue.simulation.FifoChecker;
 import io.raftqueue.system.harness.ProcessCluster;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -42,7 +41,6 @@ public final class Traffic implements AutoCloseable {
     private final AtomicLong numbers = new AtomicLong();
     private final List<Long> acknowledgedAt = new ArrayList<>();
     private final Map<Integer, Integer> statusCounts = new TreeMap<>();
-    private final FifoChecker history = new FifoChecker();
 
     /** A take times out after 2 s. */
     private final InterruptedTakes interruptedTakes = new InterruptedTakes(Duration.ofSeconds(5));
@@ -112,10 +110,8 @@ public final class Traffic implements AutoCloseable {
         if (status == 201) {
             acknowledgedAt.add(returned);
             interruptedTakes.recordSent(number, called, returned);
-            history.sent(number, called, returned);
         } else if (!NOT_APPLIED.contains(status)) {
             interruptedTakes.recordMaybeSent(number, called);
-            history.maybeSent(number, called);
         }
     }
 
@@ -135,7 +131,6 @@ public final class Traffic implements AutoCloseable {
 
     private synchronized void recordUnknownTake(long called) {
         interruptedTakes.recordInterrupted(called);
-        history.maybeTaken();
     }
 
     /** Takes messages, records the take if it has succeeded, and returns its response. */
@@ -189,7 +184,7 @@ public final class Traffic implements AutoCloseable {
 
     /** Returns the violations in the history. Call it once, when the queue has been drained. */
     public synchronized List<String> violations() {
-        return interruptedTakes.violations(history);
+        return interruptedTakes.violations();
     }
 
     /** Waits for the calls in flight, and makes no more. */
