@@ -58,8 +58,9 @@ public final class TestAuthority {
     private TestAuthority(String name, TestAuthority parent) {
         this.name = name;
         Instant now = Instant.now();
+        byte[] isAuthority = sequence(hex("0603551d13"), hex("0101ff"), octets(sequence(hex("0101ff"))));
         certificate = (parent == null ? this : parent)
-                .sign(name, pair, now.minus(Duration.ofDays(1)), now.plus(Duration.ofDays(3650)), true);
+                .sign(name, pair, now.minus(Duration.ofDays(1)), now.plus(Duration.ofDays(3650)), isAuthority);
     }
 
     /** Writes the authority's own certificate, for clients to trust, and returns the file. */
@@ -74,25 +75,17 @@ public final class TestAuthority {
 
     /** A certificate for a year. Names with a colon are URIs, others are IPv4 addresses and DNS names. */
     public Issued issue(String... names) {
-        return issue(Instant.now().minusSeconds(60), Instant.now().plus(Duration.ofDays(365)), names);
+        return issueForAYear(alternativeNames(names));
     }
 
     public Issued issue(Instant from, Instant until, String... names) {
-        KeyPair keys = newPair();
-        return new Issued(keys.getPrivate(), sign("node", keys, from, until, false, names), this);
+        return issueWith(from, until, alternativeNames(names));
     }
 
     /** Like {@link #member}, but with serverAuth as the only extended key usage, as public authorities issue it. */
     public Issued serverOnlyMember(String id) {
-        KeyPair keys = newPair();
-        byte[] extensions = sequence(
-                sequence(hex("0603551d11"), octets(sequence(alternative("urn:raftqueue:shop:" + id)))),
-                sequence(hex("0603551d25"), octets(sequence(hex("06082b06010505070301")))));
-        Instant now = Instant.now();
-        return new Issued(
-                keys.getPrivate(),
-                sign("node", keys, now.minusSeconds(60), now.plus(Duration.ofDays(365)), extensions),
-                this);
+        byte[] serverAuth = sequence(hex("0603551d25"), octets(sequence(hex("06082b06010505070301"))));
+        return issueForAYear(alternativeNames("urn:raftqueue:shop:" + id), serverAuth);
     }
 
     /** The certificate of a member of cluster "shop". */
@@ -110,17 +103,16 @@ public final class TestAuthority {
         }
     }
 
-    private X509Certificate sign(
-            String subject, KeyPair of, Instant from, Instant until, boolean authority, String... names) {
-        byte[] alternatives =
-                sequence(Arrays.stream(names).map(TestAuthority::alternative).toArray(byte[][]::new));
-        byte[] extension = authority
-                ? sequence(hex("0603551d13"), hex("0101ff"), octets(sequence(hex("0101ff"))))
-                : sequence(hex("0603551d11"), octets(alternatives));
-        return sign(subject, of, from, until, sequence(extension));
+    private Issued issueForAYear(byte[]... extensions) {
+        return issueWith(Instant.now().minusSeconds(60), Instant.now().plus(Duration.ofDays(365)), extensions);
     }
 
-    private X509Certificate sign(String subject, KeyPair of, Instant from, Instant until, byte[] extensions) {
+    private Issued issueWith(Instant from, Instant until, byte[]... extensions) {
+        KeyPair keys = newPair();
+        return new Issued(keys.getPrivate(), sign("node", keys, from, until, extensions), this);
+    }
+
+    private X509Certificate sign(String subject, KeyPair of, Instant from, Instant until, byte[]... extensions) {
         byte[] content = sequence(
                 Der.value(0xa0, hex("020102")),
                 Der.value(Der.INTEGER, new BigInteger(64, new java.util.Random()).toByteArray()),
@@ -129,7 +121,7 @@ public final class TestAuthority {
                 sequence(time(from), time(until)),
                 commonName(subject),
                 of.getPublic().getEncoded(),
-                Der.value(0xa3, extensions));
+                Der.value(0xa3, sequence(extensions)));
         try {
             Signature signature = Signature.getInstance("SHA256withECDSA");
             signature.initSign(pair.getPrivate());
@@ -140,6 +132,11 @@ public final class TestAuthority {
         } catch (GeneralSecurityException e) {
             throw new AssertionError(e);
         }
+    }
+
+    private static byte[] alternativeNames(String... names) {
+        byte[][] encoded = Arrays.stream(names).map(TestAuthority::alternative).toArray(byte[][]::new);
+        return sequence(hex("0603551d11"), octets(sequence(encoded)));
     }
 
     private static byte[] alternative(String name) {
