@@ -1,12 +1,7 @@
 package io.raftqueue.system.faults;
 
 import java.io.IOException;
-import java.nio.ByteOrder;
-import java.nio.MappedByteBuffer;
-import java.nio.channels.FileChannel;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.Map;
 
@@ -16,14 +11,10 @@ import java.util.Map;
  * same, but takes a lock on every clock read, which makes JVM startup ten times slower.
  */
 public final class FakeClock {
-    private final Path library;
-    private final Path offsetFile;
-    private final MappedByteBuffer offset;
+    private final PreloadLibrary library;
 
-    private FakeClock(Path library, Path offsetFile, MappedByteBuffer offset) {
+    private FakeClock(PreloadLibrary library) {
         this.library = library;
-        this.offsetFile = offsetFile;
-        this.offset = offset;
     }
 
     /** Whether this machine runs Linux and has a C compiler called {@code cc}. */
@@ -37,22 +28,20 @@ public final class FakeClock {
      * @param scratch an existing directory for the compiled library and the clock's file, which the caller removes
      */
     public static FakeClock in(Path scratch) throws IOException {
-        Path library = PreloadLibrary.in(scratch, "fake-clock");
-        Path offsetFile = Files.createTempFile(library.getParent(), "clock", "");
-        try (FileChannel channel = FileChannel.open(offsetFile, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
-            MappedByteBuffer offset = channel.map(FileChannel.MapMode.READ_WRITE, 0, Long.BYTES);
-            offset.order(ByteOrder.nativeOrder());
-            return new FakeClock(library, offsetFile, offset);
-        }
+        return new FakeClock(PreloadLibrary.in(scratch, "fake-clock", Long.BYTES));
     }
 
     /** Returns the environment variables that make a process use this clock. */
     public Map<String, String> environment() {
-        return Map.of("LD_PRELOAD", library.toString(), "FAKE_CLOCK", offsetFile.toString());
+        return Map.of(
+                "LD_PRELOAD",
+                library.file().toString(),
+                "FAKE_CLOCK",
+                library.controlFile().toString());
     }
 
     /** Sets the wall clock's offset from the real time. */
     public synchronized void jump(Duration by) {
-        offset.putLong(0, by.toNanos());
+        library.control().putLong(0, by.toNanos());
     }
 }

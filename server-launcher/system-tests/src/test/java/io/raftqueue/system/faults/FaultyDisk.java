@@ -2,12 +2,8 @@ package io.raftqueue.system.faults;
 
 import io.raftqueue.simulation.SystemCommand;
 import java.io.IOException;
-import java.nio.ByteOrder;
-import java.nio.MappedByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Map;
@@ -54,15 +50,11 @@ public final class FaultyDisk {
     private static final int FSYNCS = 92;
 
     private final Path directory;
-    private final Path library;
-    private final Path controlFile;
-    private final MappedByteBuffer control;
+    private final PreloadLibrary library;
 
-    private FaultyDisk(Path directory, Path library, Path controlFile, MappedByteBuffer control) {
+    private FaultyDisk(Path directory, PreloadLibrary library) {
         this.directory = directory;
         this.library = library;
-        this.controlFile = controlFile;
-        this.control = control;
     }
 
     /** Whether this machine runs Linux and has a C compiler called {@code cc}. */
@@ -85,14 +77,7 @@ public final class FaultyDisk {
      * @param scratch an existing directory for the compiled library and the control file, which the caller removes
      */
     public static FaultyDisk below(Path directory, Path scratch) throws IOException {
-        Path real = realPath(directory);
-        Path library = PreloadLibrary.in(scratch, "faulty-disk");
-        Path controlFile = Files.createTempFile(library.getParent(), "faults-of-" + real.getFileName() + "-", "");
-        try (FileChannel channel = FileChannel.open(controlFile, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
-            MappedByteBuffer control = channel.map(FileChannel.MapMode.READ_WRITE, 0, BYTES);
-            control.order(ByteOrder.nativeOrder()).putInt(0, MAGIC);
-            return new FaultyDisk(real, library, controlFile, control);
-        }
+        return new FaultyDisk(realPath(directory), PreloadLibrary.in(scratch, "faulty-disk", BYTES)).set(0, MAGIC);
     }
 
     /** Returns the path as the kernel will report it, even if its last components do not exist yet. */
@@ -108,9 +93,9 @@ public final class FaultyDisk {
     /** Returns the environment variables that subject a process to this disk's faults. */
     public Map<String, String> environment() {
         return Map.of(
-                "LD_PRELOAD", library.toString(),
+                "LD_PRELOAD", library.file().toString(),
                 "FAULTY_DISK_DIRECTORY", directory.toString(),
-                "FAULTY_DISK_CONTROL", controlFile.toString());
+                "FAULTY_DISK_CONTROL", library.controlFile().toString());
     }
 
     /** Delays each fsync and fdatasync by this much; zero disables the delay. */
@@ -176,12 +161,12 @@ public final class FaultyDisk {
     }
 
     private synchronized FaultyDisk set(int at, int value) {
-        control.putInt(at, value);
+        library.control().putInt(at, value);
         return this;
     }
 
     private synchronized int get(int at) {
-        return control.getInt(at);
+        return library.control().getInt(at);
     }
 
     @Override
