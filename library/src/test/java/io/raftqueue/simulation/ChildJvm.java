@@ -48,14 +48,7 @@ public record ChildJvm(int exitCode, String output) {
             throws IOException {
         var all = new ArrayList<>(List.of(QUICK_JIT, "-XX:+UseSerialGC", "-Xmx256m"));
         all.addAll(options);
-        return start(command(all, main, arguments.toArray(String[]::new)), log);
-    }
-
-    private static Process start(List<String> command, Path log) throws IOException {
-        return new ProcessBuilder(command)
-                .redirectErrorStream(true)
-                .redirectOutput(log.toFile())
-                .start();
+        return SystemCommand.start(new ProcessBuilder(command(all, main, arguments.toArray(String[]::new))), log);
     }
 
     /** Runs the class with the directory as its argument, and waits until it exits. */
@@ -69,7 +62,7 @@ public record ChildJvm(int exitCode, String output) {
     /** Runs the command until it exits, with its output in a file in the directory. */
     public static ChildJvm run(List<String> command, Path directory) throws IOException, InterruptedException {
         Path output = Files.createTempFile(directory, "child", ".txt");
-        Process process = start(command, output);
+        Process process = SystemCommand.start(new ProcessBuilder(command), output);
         try {
             if (!process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
                 throw new AssertionError("the JVM did not exit: " + Files.readString(output));

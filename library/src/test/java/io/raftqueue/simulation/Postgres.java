@@ -12,8 +12,6 @@ import java.util.stream.Stream;
 
 /** A PostgreSQL server on a free loopback port, with a temporary directory. It refuses root, so root runs it as nobody. */
 public final class Postgres implements AutoCloseable {
-    private static final boolean ROOT = "root".equals(System.getProperty("user.name"));
-
     private final Path binaries = binaries();
     private final int port = FreePorts.one();
     private final Path directory;
@@ -34,10 +32,10 @@ public final class Postgres implements AutoCloseable {
             throws IOException, InterruptedException {
         this.directory = directory;
         this.environment = environment;
-        if (ROOT) {
+        if (SystemCommand.ROOT) {
             var nobody =
                     directory.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("nobody");
-            for (Path file : filesDeepestFirst()) {
+            for (Path file : TestFiles.tree(directory)) {
                 Files.setOwner(file, nobody);
             }
         }
@@ -74,33 +72,19 @@ public final class Postgres implements AutoCloseable {
 
     private void run(String program, String... arguments) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>();
-        if (ROOT) {
+        if (SystemCommand.ROOT) {
             command.addAll(List.of("setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups"));
         }
         command.addAll(List.of(binaries.resolve(program).toString(), "--pgdata=" + directory.resolve("data")));
         command.addAll(List.of(arguments));
-        Path output = directory.resolve(program + ".out");
-        var builder = new ProcessBuilder(command)
-                .directory(directory.toFile())
-                .redirectErrorStream(true)
-                .redirectOutput(output.toFile());
+        var builder = new ProcessBuilder(command).directory(directory.toFile());
         builder.environment().putAll(environment);
-        if (builder.start().waitFor() != 0) {
-            throw new IOException(command + " failed: " + Files.readString(output));
-        }
+        SystemCommand.run(builder, directory.resolve(program + ".out"));
     }
 
     @Override
     public void close() throws IOException, InterruptedException {
         run("pg_ctl", "stop", "--wait", "--mode=immediate");
-        for (Path file : filesDeepestFirst()) {
-            Files.delete(file);
-        }
-    }
-
-    private List<Path> filesDeepestFirst() throws IOException {
-        try (Stream<Path> files = Files.walk(directory)) {
-            return files.sorted(Comparator.reverseOrder()).toList();
-        }
+        TestFiles.delete(directory);
     }
 }

@@ -1,15 +1,10 @@
 package io.raftqueue.simulation;
 
-import static org.awaitility.Awaitility.await;
-
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -72,24 +67,12 @@ public final class ReverseProxy implements AutoCloseable {
         try {
             directory = Files.createTempDirectory("reverse-proxy");
             Files.writeString(directory.resolve("proxy.conf"), configuration);
-            process = new ProcessBuilder(command)
-                    .directory(directory.toFile())
-                    .redirectErrorStream(true)
-                    .redirectOutput(directory.resolve("log").toFile())
-                    .start();
+            process = SystemCommand.startServer(
+                    new ProcessBuilder(command).directory(directory.toFile()),
+                    directory.resolve("log"),
+                    () -> new Socket("127.0.0.1", port));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
-        }
-        boolean started = false;
-        try {
-            await().atMost(Duration.ofSeconds(60))
-                    .pollInterval(Duration.ofMillis(5))
-                    .until(this::isListening);
-            started = true;
-        } finally {
-            if (!started) {
-                close();
-            }
         }
     }
 
@@ -144,17 +127,6 @@ public final class ReverseProxy implements AutoCloseable {
         return "127.0.0.1" + server.substring(server.lastIndexOf(':'));
     }
 
-    private boolean isListening() throws IOException {
-        if (!process.isAlive()) {
-            throw new AssertionError("the proxy has exited: " + Files.readString(directory.resolve("log")));
-        }
-        try (var socket = new Socket(InetAddress.getByName("127.0.0.1"), port)) {
-            return socket.isConnected();
-        } catch (IOException notYet) {
-            return false;
-        }
-    }
-
     /** Returns the URL for clients. */
     public String address() {
         return "http://127.0.0.1:" + port + pathPrefix;
@@ -163,13 +135,8 @@ public final class ReverseProxy implements AutoCloseable {
     @Override
     public void close() {
         process.destroyForcibly().onExit().join();
-        if (!Files.exists(directory)) {
-            return; // already closed
-        }
-        try (Stream<Path> files = Files.walk(directory)) {
-            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(file);
-            }
+        try {
+            TestFiles.delete(directory);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -60,7 +60,7 @@ public final class SmallDisk implements Closeable {
 
     /** Whether this machine supports power cuts, which also need python3, tested on a scratch disk. */
     public static boolean canLosePower() throws IOException {
-        if (!"root".equals(System.getProperty("user.name")) || !Files.exists(Path.of("/dev/loop-control"))) {
+        if (!SystemCommand.ROOT || !Files.exists(Path.of("/dev/loop-control"))) {
             return false;
         }
         Path scratch = Files.createTempDirectory("loop-disk-");

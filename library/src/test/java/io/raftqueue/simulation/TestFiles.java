@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Lists and copies directories. All lists are sorted. */
+/** Lists, copies and deletes directories. All lists are sorted. */
 public final class TestFiles {
     private TestFiles() {}
 
@@ -30,20 +30,36 @@ public final class TestFiles {
 
     /** Returns the regular files at any depth whose names have this suffix. */
     public static List<Path> below(Path root, String suffix) throws IOException {
+        return tree(root).stream()
+                .filter(file -> Files.isRegularFile(file) && file.toString().endsWith(suffix))
+                .toList();
+    }
+
+    /** Returns the root and all files and directories below it. A directory precedes its contents. */
+    static List<Path> tree(Path root) throws IOException {
         try (Stream<Path> files = Files.walk(root)) {
-            return files.filter(
-                            file -> Files.isRegularFile(file) && file.toString().endsWith(suffix))
-                    .sorted()
-                    .toList();
+            return files.sorted().toList();
         }
     }
 
-    /** Copies the files at any depth, and creates their directories. */
-    public static void copy(Path from, Path to) throws IOException {
-        for (Path file : below(from, "")) {
+    /** Copies a directory with all that is below it, and returns the copy, which may already exist. */
+    public static Path copy(Path from, Path to) throws IOException {
+        for (Path file : tree(from)) {
             Path target = to.resolve(from.relativize(file).toString());
-            Files.createDirectories(target.getParent());
-            Files.copy(file, target);
+            if (Files.isDirectory(file)) {
+                Files.createDirectories(target);
+            } else {
+                Files.copy(file, target);
+            }
+        }
+        return to;
+    }
+
+    /** Deletes a file, or a directory with all that is below it, if it exists. */
+    public static void delete(Path root) throws IOException {
+        List<Path> files = Files.exists(root) ? tree(root) : List.of();
+        for (int i = files.size() - 1; i >= 0; i--) {
+            Files.delete(files.get(i));
         }
     }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.simulation.ChildJvm;
+import io.raftqueue.simulation.SystemCommand;
 import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -62,7 +63,7 @@ class OptionalDependenciesTest {
                 classPath,
                 Consumer.class.getName(),
                 "--" + Applications.TEMPORARY);
-        Process process = ServerProcess.launch(command, log);
+        Process process = SystemCommand.start(new ProcessBuilder(command), log);
         try {
             await().until(() -> !process.isAlive() || Files.readString(log).contains("handled after main returned"));
             process.destroy();

@@ -4,12 +4,19 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Turns off the library's logging until closed, because simulated faults would flood the log. */
-final class SuppressedLogging implements AutoCloseable {
-    private final Logger logger = (Logger) LoggerFactory.getLogger("io.raftqueue");
-    private final Level before = logger.getLevel();
+/** Turns off a logger until closed, because simulated faults would flood the log. */
+public final class SuppressedLogging implements AutoCloseable {
+    private final Logger logger;
+    private final Level before;
 
+    /** Turns off the library's logging. */
     SuppressedLogging() {
+        this("io.raftqueue");
+    }
+
+    public SuppressedLogging(String name) {
+        logger = (Logger) LoggerFactory.getLogger(name);
+        before = logger.getLevel();
         logger.setLevel(Level.OFF);
     }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.benchmark.Load;
 import io.raftqueue.simulation.FreePorts;
+import io.raftqueue.simulation.SystemCommand;
 import io.raftqueue.system.harness.Processes;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -77,10 +78,10 @@ final class RestartBenchmark {
 
     private static boolean dropPageCache() throws IOException, InterruptedException {
         Path control = Path.of("/proc/sys/vm/drop_caches");
-        if (!Files.isWritable(control) || !System.getProperty("user.name").equals("root")) {
+        if (!Files.isWritable(control) || !SystemCommand.ROOT) {
             return false;
         }
-        new ProcessBuilder("sync").start().waitFor();
+        SystemCommand.run("sync");
         Files.writeString(control, "3\n");
         return true;
     }

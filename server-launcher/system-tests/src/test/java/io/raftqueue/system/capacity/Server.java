@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.simulation.FreePorts;
+import io.raftqueue.simulation.TestFiles;
 import io.raftqueue.system.capacity.probe.Application;
 import io.raftqueue.system.capacity.probe.Probe;
 import io.raftqueue.system.harness.Launch;
@@ -119,7 +120,7 @@ final class Server implements AutoCloseable {
     }
 
     void wipe() throws IOException {
-        Processes.delete(data);
+        TestFiles.delete(data);
     }
 
     /** The JVM does not exit when it runs out of direct memory, so the output counts too. */

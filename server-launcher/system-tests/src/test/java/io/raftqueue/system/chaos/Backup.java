@@ -1,12 +1,12 @@
 package io.raftqueue.system.chaos;
 
+import io.raftqueue.simulation.TestFiles;
 import io.raftqueue.system.chaos.Cluster.NotRecoveredException;
 import io.raftqueue.system.faults.NetworkLab;
 import io.raftqueue.system.harness.HttpConnection;
 import io.raftqueue.system.harness.HttpConnection.Response;
 import io.raftqueue.system.harness.Launch;
 import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.Processes;
 import io.raftqueue.system.traffic.ClientThreads;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -190,8 +190,8 @@ final class Backup implements AutoCloseable {
     public void close() throws IOException, InterruptedException {
         sender.stop();
         for (Path copy : copies) {
-            Processes.delete(copy);
+            TestFiles.delete(copy);
         }
-        Processes.delete(run);
+        TestFiles.delete(run);
     }
 }

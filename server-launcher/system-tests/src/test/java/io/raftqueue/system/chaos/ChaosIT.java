@@ -2,7 +2,7 @@ package io.raftqueue.system.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftqueue.system.harness.Processes;
+import io.raftqueue.simulation.TestFiles;
 import io.raftqueue.system.harness.ReleasedJars;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -45,7 +45,7 @@ class ChaosIT {
         System.out.println(report);
         if (report.violations().isEmpty()) {
             for (String part : new String[] {"data", "scratch", "history"}) {
-                Processes.delete(directory.resolve(part));
+                TestFiles.delete(directory.resolve(part));
             }
         }
         assertThat(report.violations())

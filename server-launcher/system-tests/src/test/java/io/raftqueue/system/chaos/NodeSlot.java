@@ -3,6 +3,7 @@ package io.raftqueue.system.chaos;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.MissingNode;
+import io.raftqueue.simulation.TestFiles;
 import io.raftqueue.system.faults.FakeClock;
 import io.raftqueue.system.faults.FaultyDisk;
 import io.raftqueue.system.faults.NetworkLab;
@@ -11,7 +12,6 @@ import io.raftqueue.system.harness.HttpConnection.Response;
 import io.raftqueue.system.harness.Launch;
 import io.raftqueue.system.harness.NodeProcess;
 import io.raftqueue.system.harness.NodeSpec;
-import io.raftqueue.system.harness.Processes;
 import io.raftqueue.system.harness.Secrets;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -230,7 +230,7 @@ final class NodeSlot {
     }
 
     void wipe() throws IOException {
-        Processes.delete(directory());
+        TestFiles.delete(directory());
     }
 
     /** Returns the response to GET /stats, or a missing node if there is none. */

@@ -1,9 +1,9 @@
 package io.raftqueue.system.chaos;
 
+import io.raftqueue.simulation.TestFiles;
 import io.raftqueue.system.chaos.Cluster.NotRecoveredException;
 import io.raftqueue.system.faults.NetworkLab;
 import io.raftqueue.system.harness.HttpConnection.Response;
-import io.raftqueue.system.harness.Processes;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -190,7 +190,7 @@ final class Operator {
     private Path copyOf(NodeSlot slot) throws IOException, InterruptedException {
         stop(slot);
         Path copy = run.resolve("data").resolve("copy" + ++copies);
-        Processes.copy(slot.directory(), copy);
+        TestFiles.copy(slot.directory(), copy);
         startAndAwait(slot);
         return copy;
     }

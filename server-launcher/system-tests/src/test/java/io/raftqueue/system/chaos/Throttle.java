@@ -1,7 +1,7 @@
 package io.raftqueue.system.chaos;
 
+import io.raftqueue.simulation.FaultProxy;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 
 /**
  * A rate limiter shared by threads. A delayed thread's permits go to the others, and unused permits do not accumulate.
@@ -26,10 +26,7 @@ final class Throttle {
 
     /** Blocks until a permit is available. */
     void acquire() {
-        long due = reserve();
-        for (long remaining = due - System.nanoTime(); remaining > 0; remaining = due - System.nanoTime()) {
-            LockSupport.parkNanos(remaining);
-        }
+        FaultProxy.parkUntil(reserve());
     }
 
     private synchronized long reserve() {

@@ -9,10 +9,10 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.engine.log.LogInspector;
 import io.raftqueue.simulation.SystemCommand;
+import io.raftqueue.simulation.TestFiles;
 import io.raftqueue.system.harness.NodeProcess;
 import io.raftqueue.system.harness.NodeSpec;
 import io.raftqueue.system.harness.ProcessFixture;
-import io.raftqueue.system.harness.Processes;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -83,9 +83,9 @@ class DamagedDirectoryIT extends ProcessFixture {
             }
             if (forTheJar != null) {
                 assertJarRejects(forTheJar, scenario);
-                Processes.delete(forTheJar);
+                TestFiles.delete(forTheJar);
             }
-            Processes.delete(copy);
+            TestFiles.delete(copy);
         }
         System.out.printf(
                 "%d corruptions: %d rejected with file and offset, %d without effect on the served " + "messages%n",

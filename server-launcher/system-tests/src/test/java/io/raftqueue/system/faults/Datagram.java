@@ -1,13 +1,10 @@
 package io.raftqueue.system.faults;
 
-import io.raftqueue.simulation.ChildJvm;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetSocketAddress;
 import java.net.SocketTimeoutException;
-import java.util.ArrayList;
-import java.util.List;
 
 /**
  * Sends or receives one datagram between nodes of a lab. The receiver listens on port 3001 and reports an arrival on
@@ -15,14 +12,6 @@ import java.util.List;
  */
 final class Datagram {
     private Datagram() {}
-
-    static Process java(List<String> prefix, String... arguments) throws IOException {
-        var command = new ArrayList<>(prefix);
-        command.addAll(ChildJvm.command(List.of(ChildJvm.QUICK_JIT, "-Xmx32m"), Datagram.class, arguments));
-        return new ProcessBuilder(command)
-                .redirectError(ProcessBuilder.Redirect.INHERIT)
-                .start();
-    }
 
     public static void main(String[] arguments) throws IOException, InterruptedException {
         if (arguments[0].equals("receive")) {

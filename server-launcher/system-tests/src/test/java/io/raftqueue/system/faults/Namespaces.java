@@ -1,7 +1,9 @@
 package io.raftqueue.system.faults;
 
+import io.raftqueue.simulation.ChildJvm;
 import io.raftqueue.simulation.SystemCommand;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
@@ -87,6 +89,15 @@ final class Namespaces {
 
     private static List<String> enter(String namespace) {
         return List.of("ip", "netns", "exec", namespace);
+    }
+
+    /** Starts a small JVM in the namespace that the prefix enters. It shares the stderr of this one. */
+    static Process startJvm(List<String> prefix, Class<?> main, String... arguments) throws IOException {
+        var command = new ArrayList<>(prefix);
+        command.addAll(ChildJvm.command(List.of(ChildJvm.QUICK_JIT, "-Xmx32m"), main, arguments));
+        return new ProcessBuilder(command)
+                .redirectError(ProcessBuilder.Redirect.INHERIT)
+                .start();
     }
 
     private static void in(String namespace, String commands) throws IOException {

@@ -55,11 +55,11 @@ class NetworkLabIT extends ProcessFixture {
 
     /** Whether a datagram arrives in this direction. */
     private static boolean arrives(NetworkLab lab, int from, int to) throws IOException, InterruptedException {
-        Process receiver = Datagram.java(lab.prefix(to), "receive", "1000");
+        Process receiver = Namespaces.startJvm(lab.prefix(to), Datagram.class, "receive", "1000");
         assertThat(receiver.getInputStream().read())
                 .as("the receiver is listening")
                 .isGreaterThan(0);
-        Process sender = Datagram.java(lab.prefix(from), "send", lab.raftAddress(to));
+        Process sender = Namespaces.startJvm(lab.prefix(from), Datagram.class, "send", lab.raftAddress(to));
         int exitCode = sender.waitFor();
         receiver.getOutputStream().close();
         assertThat(exitCode).as("the sender's exit code").isZero();

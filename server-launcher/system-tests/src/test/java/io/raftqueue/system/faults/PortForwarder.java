@@ -1,6 +1,7 @@
 package io.raftqueue.system.faults;
 
-import io.raftqueue.simulation.ChildJvm;
+import io.raftqueue.simulation.FaultProxy;
+import io.raftqueue.simulation.TestFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -13,7 +14,6 @@ import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -24,30 +24,22 @@ import java.util.Map;
  * lab's hub, which connects to the node.
  */
 final class PortForwarder implements AutoCloseable {
-    private final Path directory;
     private final Path socket;
     private final Process helper;
     private final Map<String, ServerSocketChannel> open = new HashMap<>();
 
-    private PortForwarder(Path directory, Path socket, Process helper) {
-        this.directory = directory;
+    private PortForwarder(Path socket, Process helper) {
         this.socket = socket;
         this.helper = helper;
     }
 
     static PortForwarder open(List<String> hubPrefix) throws IOException {
-        Path directory = Files.createTempDirectory("door-");
-        Path socket = directory.resolve("socket");
-        var command = new ArrayList<>(hubPrefix);
-        command.addAll(
-                ChildJvm.command(List.of(ChildJvm.QUICK_JIT, "-Xmx32m"), PortForwarder.class, socket.toString()));
-        Process helper = new ProcessBuilder(command)
-                .redirectError(ProcessBuilder.Redirect.INHERIT)
-                .start();
-        var forwarder = new PortForwarder(directory, socket, helper);
+        Path socket = Files.createTempDirectory("port-forwarder-").resolve("socket");
+        Process helper = Namespaces.startJvm(hubPrefix, PortForwarder.class, socket.toString());
+        var forwarder = new PortForwarder(socket, helper);
         if (helper.getInputStream().read() < 0) {
             forwarder.close();
-            throw new IOException("the lab's port forwarder did not start: " + String.join(" ", command));
+            throw new IOException("the lab's port forwarder did not start with " + hubPrefix);
         }
         return forwarder;
     }
@@ -59,7 +51,7 @@ final class PortForwarder implements AutoCloseable {
         if (listener == null) {
             listener = ServerSocketChannel.open().bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
             open.put(target, listener);
-            serve(listener, "door to " + target, caller -> forward(target));
+            serve(listener, caller -> forward(target));
         }
         return ((InetSocketAddress) listener.getLocalAddress()).getPort();
     }
@@ -77,14 +69,15 @@ final class PortForwarder implements AutoCloseable {
         SocketChannel dial(SocketChannel caller) throws IOException;
     }
 
-    private static void serve(ServerSocketChannel listener, String name, Dial dial) {
-        daemon(name, () -> {
+    /** An error ends only one connection or the listener, which both ends notice as on a real network. */
+    private static void serve(ServerSocketChannel listener, Dial dial) {
+        FaultProxy.startDaemon(() -> {
             while (listener.isOpen()) {
                 SocketChannel caller = listener.accept();
-                daemon(name, () -> {
+                FaultProxy.startDaemon(() -> {
                     try (caller;
                             SocketChannel callee = dial.dial(caller)) {
-                        daemon(name, () -> copy(callee, caller));
+                        FaultProxy.startDaemon(() -> copy(callee, caller));
                         copy(caller, callee);
                     }
                 });
@@ -92,37 +85,15 @@ final class PortForwarder implements AutoCloseable {
         });
     }
 
-    private interface Work {
-        void run() throws IOException;
-    }
-
-    /**
-     * Runs the work on a daemon thread. An error ends only this connection or listener, which both ends notice as on a
-     * real network.
-     */
-    private static void daemon(String name, Work work) {
-        var thread = new Thread(
-                () -> {
-                    try {
-                        work.run();
-                    } catch (IOException broken) {
-                        Thread.currentThread().setName(name + ": " + broken.getMessage());
-                    }
-                },
-                name);
-        thread.setDaemon(true);
-        thread.start();
-    }
-
     /** Copies until either end closes, then closes both. */
-    private static void copy(SocketChannel from, SocketChannel localPortFor) throws IOException {
+    private static void copy(SocketChannel from, SocketChannel to) throws IOException {
         ByteBuffer bytes = ByteBuffer.allocate(16 * 1024);
         try (from;
-                localPortFor) {
+                to) {
             while (from.read(bytes) >= 0) {
                 bytes.flip();
                 while (bytes.hasRemaining()) {
-                    localPortFor.write(bytes);
+                    to.write(bytes);
                 }
                 bytes.clear();
             }
@@ -136,8 +107,7 @@ final class PortForwarder implements AutoCloseable {
             for (ServerSocketChannel listener : open.values()) {
                 listener.close();
             }
-            Files.deleteIfExists(socket);
-            Files.deleteIfExists(directory);
+            TestFiles.delete(socket.getParent());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -147,7 +117,7 @@ final class PortForwarder implements AutoCloseable {
     public static void main(String[] arguments) throws IOException {
         var listener =
                 ServerSocketChannel.open(StandardProtocolFamily.UNIX).bind(UnixDomainSocketAddress.of(arguments[0]));
-        serve(listener, "doors", PortForwarder::dial);
+        serve(listener, PortForwarder::dial);
         System.out.println();
         while (System.in.read() >= 0) {
             // only waits for the end of input

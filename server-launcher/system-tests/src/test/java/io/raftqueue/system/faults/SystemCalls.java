@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -169,11 +170,7 @@ public final class SystemCalls implements Closeable {
         if (!hex.startsWith("\\x")) {
             return hex;
         }
-        var text = new StringBuilder(hex.length() / 4);
-        for (int at = 0; at + 4 <= hex.length(); at += 4) {
-            text.append((char) Integer.parseInt(hex.substring(at + 2, at + 4), 16));
-        }
-        return text.toString();
+        return new String(HexFormat.of().parseHex(hex.replace("\\x", "")), StandardCharsets.ISO_8859_1);
     }
 
     @Override

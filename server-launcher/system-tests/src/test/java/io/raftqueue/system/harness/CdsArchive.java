@@ -4,6 +4,7 @@ import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import io.raftqueue.simulation.ChildJvm;
+import io.raftqueue.simulation.SystemCommand;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
@@ -29,21 +30,8 @@ final class CdsArchive {
             if (!Files.exists(archive)
                     || Files.getLastModifiedTime(archive).compareTo(Files.getLastModifiedTime(jar)) < 0) {
                 Files.deleteIfExists(archive);
-                Path log = Path.of(archive + ".log");
-                Process demo = new ProcessBuilder(
-                                ChildJvm.JAVA,
-                                ChildJvm.QUICK_JIT,
-                                "-XX:ArchiveClassesAtExit=" + archive,
-                                "-jar",
-                                jar.toString(),
-                                "demo",
-                                "--once")
-                        .redirectErrorStream(true)
-                        .redirectOutput(log.toFile())
-                        .start();
-                if (demo.onExit().join().exitValue() != 0) {
-                    throw new IllegalStateException("the demo failed: " + Files.readString(log));
-                }
+                String dump = "-XX:ArchiveClassesAtExit=" + archive;
+                SystemCommand.run(ChildJvm.JAVA, ChildJvm.QUICK_JIT, dump, "-jar", jar.toString(), "demo", "--once");
             }
             return archive;
         } catch (IOException e) {

@@ -11,6 +11,7 @@ import io.raftqueue.server.client.NodeClient;
 import io.raftqueue.server.client.NodeClient.Response;
 import io.raftqueue.simulation.ChildJvm;
 import io.raftqueue.simulation.SystemCommand;
+import io.raftqueue.simulation.Threads;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
@@ -78,7 +79,7 @@ public final class NodeProcess implements AutoCloseable {
     }
 
     private void read(InputStream stream, List<String> lines) {
-        var reader = new Thread(() -> {
+        readers.add(Threads.startDaemon(() -> {
             try (var text = new BufferedReader(new InputStreamReader(stream, StandardCharsets.UTF_8))) {
                 for (String line = text.readLine(); line != null; line = text.readLine()) {
                     lines.add(line);
@@ -86,10 +87,7 @@ public final class NodeProcess implements AutoCloseable {
             } catch (IOException e) {
                 lines.add("(" + e.getMessage() + ")");
             }
-        });
-        reader.setDaemon(true);
-        reader.start();
-        readers.add(reader);
+        }));
     }
 
     public List<String> out() {
@@ -266,11 +264,8 @@ public final class NodeProcess implements AutoCloseable {
                                 (Long.parseUnsignedLong(line.substring(7).strip(), 16) >>> (signal - 1) & 1) != 0);
     }
 
-    private void signal(String signal) throws IOException, InterruptedException {
-        int status = new ProcessBuilder("kill", signal, Long.toString(process.pid()))
-                .start()
-                .waitFor();
-        assertThat(status).as("kill %s", signal).isZero();
+    private void signal(String signal) throws IOException {
+        SystemCommand.run("kill", signal, Long.toString(pid()));
     }
 
     /** Returns the address at which this JVM reaches the HTTP API. */

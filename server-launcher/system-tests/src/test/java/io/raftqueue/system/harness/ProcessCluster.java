@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.server.client.NodeClient.Response;
 import io.raftqueue.simulation.SetupTimeoutException;
+import io.raftqueue.simulation.TestFiles;
 import io.raftqueue.system.faults.NetworkLab;
 import java.io.File;
 import java.io.IOException;
@@ -163,7 +164,7 @@ public final class ProcessCluster {
     /** Kills the node if it runs, and deletes its data directory. */
     public void wipe(int node) throws IOException, InterruptedException {
         nodes[node].kill();
-        Processes.delete(directory(node));
+        TestFiles.delete(directory(node));
     }
 
     public void killAll() throws InterruptedException {

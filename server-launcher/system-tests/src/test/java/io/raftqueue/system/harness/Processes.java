@@ -3,6 +3,7 @@ package io.raftqueue.system.harness;
 import static io.raftqueue.system.harness.Waits.eventually;
 
 import io.raftqueue.simulation.FreePorts;
+import io.raftqueue.simulation.TestFiles;
 import java.io.Closeable;
 import java.io.File;
 import java.io.IOException;
@@ -11,7 +12,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -139,7 +139,7 @@ public final class Processes implements BeforeEachCallback, AfterEachCallback {
             resource.close();
         }
         if (directory != null) {
-            delete(directory);
+            TestFiles.delete(directory);
         }
     }
 
@@ -152,32 +152,11 @@ public final class Processes implements BeforeEachCallback, AfterEachCallback {
         }
     }
 
-    public static void delete(Path directory) throws IOException {
-        if (!Files.exists(directory)) {
-            return;
-        }
-        try (Stream<Path> files = Files.walk(directory)) {
-            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(file);
-            }
-        }
-    }
-
     /** Returns the bytes in a file or below a directory. A file that is deleted meanwhile counts as empty. */
     public static long sizeOf(Path path) {
         File[] children = path.toFile().listFiles();
         return children == null
                 ? path.toFile().length()
                 : Stream.of(children).mapToLong(child -> sizeOf(child.toPath())).sum();
-    }
-
-    /** Copies a directory with all that is below it. */
-    public static Path copy(Path from, Path to) throws IOException {
-        try (Stream<Path> files = Files.walk(from)) {
-            for (Path file : files.toList()) {
-                Files.copy(file, to.resolve(from.relativize(file)));
-            }
-        }
-        return to;
     }
 }

@@ -6,11 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.sun.net.httpserver.HttpServer;
 import io.raftqueue.server.client.CommandRun;
 import io.raftqueue.server.client.terminal.CommandFailure;
+import io.raftqueue.simulation.TestFiles;
 import io.raftqueue.system.harness.Launch;
 import io.raftqueue.system.harness.NodeProcess;
 import io.raftqueue.system.harness.NodeSpec;
 import io.raftqueue.system.harness.ProcessFixture;
-import io.raftqueue.system.harness.Processes;
 import io.raftqueue.system.traffic.ClientThreads;
 import java.io.IOException;
 import java.io.InputStream;
@@ -84,10 +84,10 @@ class FlagsIT extends ProcessFixture {
         assertThat(stopped.terminate()).isZero();
         placeholders.put("stopped.raft", port(stopped.raftAddress()));
 
-        Path newer = Processes.copy(directory.resolve("stopped"), directory.resolve("newer"));
+        Path newer = TestFiles.copy(directory.resolve("stopped"), directory.resolve("newer"));
         Files.writeString(newer.resolve("FORMAT"), "raftqueue-data 99\n");
         placeholders.put("newer.dir", newer.toString());
-        Path damaged = Processes.copy(directory.resolve("stopped"), directory.resolve("damaged"));
+        Path damaged = TestFiles.copy(directory.resolve("stopped"), directory.resolve("damaged"));
         Files.writeString(damaged.resolve("node.id"), "no identity");
         placeholders.put("damaged.dir", damaged.toString());
         placeholders.put(
@@ -107,7 +107,7 @@ class FlagsIT extends ProcessFixture {
             Path stopped = processes.directory().resolve("stopped");
             values.put(
                     "stopped.dir",
-                    Processes.copy(stopped, Path.of(stopped + "-" + row.number()))
+                    TestFiles.copy(stopped, Path.of(stopped + "-" + row.number()))
                             .toString());
         }
         values.put("raft", Integer.toString(processes.freePort()));

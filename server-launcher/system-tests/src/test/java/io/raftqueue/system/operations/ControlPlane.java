@@ -21,10 +21,11 @@ import java.util.UUID;
 /** A real Kubernetes control plane on free loopback ports. It has no kubelet, so no container ever runs. */
 final class ControlPlane implements AutoCloseable {
     private final Path directory;
-    private final List<Process> processes = new ArrayList<>();
+    private final ProcessGroup processes;
 
-    ControlPlane(Path directory) {
+    ControlPlane(Path directory) throws IOException {
         this.directory = directory;
+        processes = new ProcessGroup(directory);
     }
 
     void start() throws IOException, InterruptedException, GeneralSecurityException {
@@ -101,15 +102,12 @@ final class ControlPlane implements AutoCloseable {
         var command = new ArrayList<>(List.of(Prerequisites.executable(program)));
         command.addAll(List.of(arguments));
         var builder = new ProcessBuilder(command)
-                .directory(directory.toFile())
                 .redirectOutput(directory.resolve(program + ".out").toFile())
                 .redirectError(directory.resolve(program + ".err").toFile());
         builder.environment().keySet().retainAll(List.of("PATH"));
         builder.environment().put("HOME", directory.toString());
         builder.environment().put("KUBECONFIG", directory.resolve("config").toString());
-        Process process = builder.start();
-        processes.add(process);
-        return process;
+        return processes.start(builder);
     }
 
     /** Returns stdout and stderr of the program's latest run. */
@@ -141,6 +139,6 @@ final class ControlPlane implements AutoCloseable {
 
     @Override
     public void close() {
-        processes.forEach(ProcessGroup::kill);
+        processes.close();
     }
 }

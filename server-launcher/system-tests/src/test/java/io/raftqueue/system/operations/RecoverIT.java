@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.server.client.NodeClient.Response;
+import io.raftqueue.simulation.TestFiles;
 import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.Processes;
 import io.raftqueue.system.harness.ThreeNodeFixture;
 import io.raftqueue.system.traffic.ClientThreads;
 import java.io.IOException;
@@ -67,7 +67,7 @@ class RecoverIT extends ThreeNodeFixture {
         cluster.node(1).kill();
         Path kept = cluster.directory(1).resolveSibling("kept");
         Files.move(cluster.directory(1), kept);
-        Processes.delete(cluster.directory(0));
+        TestFiles.delete(cluster.directory(0));
 
         cluster.node(SURVIVOR).kill();
         senders.stop();
@@ -90,7 +90,7 @@ class RecoverIT extends ThreeNodeFixture {
         assertThat(old.fails())
                 .anyMatch(line -> line.contains("node03") && line.contains("start this node with an empty one"));
 
-        Processes.delete(cluster.directory(1));
+        TestFiles.delete(cluster.directory(1));
         cluster.start(1);
         cluster.rejoin(0);
         cluster.node(SURVIVOR).terminate();

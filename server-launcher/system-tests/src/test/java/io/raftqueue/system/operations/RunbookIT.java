@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.raftqueue.server.client.NodeClient.Response;
 import io.raftqueue.simulation.SystemCommand;
+import io.raftqueue.simulation.TestFiles;
 import io.raftqueue.system.harness.NodeProcess;
 import io.raftqueue.system.harness.ProcessCluster;
-import io.raftqueue.system.harness.Processes;
 import io.raftqueue.system.harness.ThreeNodeFixture;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -133,7 +133,7 @@ class RunbookIT extends ThreeNodeFixture {
         assertThat(done).hasSize(13);
         cluster.killAll();
         for (int lost : ALL) {
-            Processes.delete(cluster.directory(lost));
+            TestFiles.delete(cluster.directory(lost));
         }
 
         restore(0);
@@ -179,7 +179,7 @@ class RunbookIT extends ThreeNodeFixture {
         send(2, 10);
         cluster.killAll();
         for (int lost : List.of(0, 1)) {
-            Processes.delete(cluster.directory(lost));
+            TestFiles.delete(cluster.directory(lost));
             restore(lost);
             cluster.start(lost);
         }
@@ -208,7 +208,7 @@ class RunbookIT extends ThreeNodeFixture {
     @Test
     void recoversFromAccidentalSecondCluster() throws Exception {
         cluster.killAll();
-        Processes.delete(cluster.directory(0));
+        TestFiles.delete(cluster.directory(0));
         cluster.start(0, "-leader " + cluster.baseCommandLine(0)).awaitLeadership();
         cluster.node(0).awaitReady();
         cluster.store(0, "sent to the second");
@@ -222,7 +222,7 @@ class RunbookIT extends ThreeNodeFixture {
             sent.add(held);
         }
         cluster.stop(0);
-        Processes.delete(cluster.directory(0));
+        TestFiles.delete(cluster.directory(0));
         cluster.start(0, cluster.baseCommandLine(0) + " -paddr=" + cluster.httpAddress(1));
 
         assertThat(cluster.awaitFormed().drain(0)).isEqualTo(sent);
@@ -237,7 +237,7 @@ class RunbookIT extends ThreeNodeFixture {
         assertThat(String.join("\n", copy.fails()))
                 .contains("and runs there: give the node at", "another id and an empty directory");
 
-        Processes.delete(processes.directory().resolve("tmp/copy"));
+        TestFiles.delete(processes.directory().resolve("tmp/copy"));
         processes.start(line.formatted("node04")).awaitLine("node04 is follower in cluster .*4 members.*");
         assertThat(cluster.drain(1)).isEqualTo(sent);
     }

@@ -19,7 +19,6 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -444,10 +443,7 @@ final class OperatorSurface {
         if (json.isArray()) {
             json.forEach(element -> fields(element, path + "[]", request));
         } else if (json.isObject()) {
-            for (Iterator<String> names = json.fieldNames(); names.hasNext(); ) {
-                String name = names.next();
-                fields(json.get(name), path + "." + name, request);
-            }
+            json.properties().forEach(field -> fields(field.getValue(), path + "." + field.getKey(), request));
         } else {
             lines.add(request + "with " + path + " " + json.getNodeType().name().toLowerCase(Locale.ROOT));
         }

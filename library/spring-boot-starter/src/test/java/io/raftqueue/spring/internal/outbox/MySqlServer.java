@@ -2,11 +2,12 @@ package io.raftqueue.spring.internal.outbox;
 
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.Prerequisites;
-import io.raftqueue.spring.ServerProcess;
+import io.raftqueue.simulation.SystemCommand;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.DriverManager;
 import java.util.ArrayList;
 import java.util.List;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -41,10 +42,7 @@ public final class MySqlServer implements AutoCloseable {
         List<String> install = product == Product.MARIADB
                 ? command(Prerequisites.executable("mariadb-install-db"), "--skip-test-db")
                 : command(program, "--initialize-insecure");
-        Path log = directory.resolve("install.log");
-        if (ServerProcess.launch(install, log).waitFor() != 0) {
-            throw new IOException(install + " failed: " + Files.readString(log));
-        }
+        SystemCommand.run(new ProcessBuilder(install), directory.resolve("install.log"));
         start();
     }
 
@@ -68,7 +66,7 @@ public final class MySqlServer implements AutoCloseable {
                 "--tmpdir=" + directory, // a starting MariaDB deletes the temporary tables that it finds there
                 "--skip-name-resolve",
                 "--innodb-flush-log-at-trx-commit=2")); // survives a kill, and needs no fsync
-        if (ServerProcess.ROOT) {
+        if (SystemCommand.ROOT) {
             command.add("--user=root");
         }
         command.add(product == Product.MARIADB ? "--innodb-log-file-size=16M" : "--mysqlx=OFF");
@@ -77,17 +75,16 @@ public final class MySqlServer implements AutoCloseable {
     }
 
     void start() throws IOException {
-        process = ServerProcess.start(
-                command(
-                        program,
-                        "--bind-address=127.0.0.1",
-                        "--port=" + port,
-                        "--socket=" + directory.resolve("socket"),
-                        "--init-file=" + directory.resolve("init.sql"),
-                        "--sync-binlog=0",
-                        "--performance-schema=OFF"),
-                directory.resolve("server.log"),
-                url(product, "test"));
+        var server = new ProcessBuilder(command(
+                program,
+                "--bind-address=127.0.0.1",
+                "--port=" + port,
+                "--socket=" + directory.resolve("socket"),
+                "--init-file=" + directory.resolve("init.sql"),
+                "--sync-binlog=0",
+                "--performance-schema=OFF"));
+        process = SystemCommand.startServer(
+                server, directory.resolve("server.log"), () -> DriverManager.getConnection(url(product, "test")));
     }
 
     void kill() {

@@ -3,11 +3,12 @@ package io.raftqueue.spring.internal.outbox;
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.Postgres;
 import io.raftqueue.simulation.Prerequisites;
-import io.raftqueue.spring.ServerProcess;
+import io.raftqueue.simulation.SystemCommand;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.DriverManager;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -32,10 +33,13 @@ final class PgBouncer implements AutoCloseable {
                         "default_pool_size = 1",
                         "ignore_startup_parameters = extra_float_digits"));
         List<String> command = new ArrayList<>(List.of(Prerequisites.executable("pgbouncer"), settings.toString()));
-        if (ServerProcess.ROOT) {
+        if (SystemCommand.ROOT) {
             command.add("--user=nobody");
         }
-        process = ServerProcess.start(command, directory.resolve("pgbouncer.log"), url());
+        process = SystemCommand.startServer(
+                new ProcessBuilder(command),
+                directory.resolve("pgbouncer.log"),
+                () -> DriverManager.getConnection(url()));
     }
 
     /** Without named statements, which belong to a session. */
