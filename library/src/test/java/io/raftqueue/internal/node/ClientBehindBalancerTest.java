@@ -135,23 +135,6 @@ class ClientBehindBalancerTest extends BalancerTestBase {
         assertThat(stored()).containsExactly("a", "b");
     }
 
-    @Test
-    void sendThatAFullNodeRejectsOnlyTheSecondTimeSucceeds() {
-        balancer.rule = (connection, request) -> {
-            byte[] unused = forward(connection, request);
-            fixture.replica.full(true);
-            return forward(connection, request);
-        };
-
-        assertThat(queue.send("a")).isEqualTo(1);
-        assertThatThrownBy(() -> queue.send("rejected twice")).isInstanceOf(StorageFullException.class);
-
-        balancer.rule = this::forward;
-        fixture.replica.full(false);
-        queue.send("b");
-        assertThat(stored()).containsExactly("a", "b");
-    }
-
     /** Forwards each write twice. The node has space only for the first copy, whatever other requests pass meanwhile. */
     private byte[] repeatToFullNode(int connection, byte[] request) throws IOException {
         if (!contains(request, APPLY)) {

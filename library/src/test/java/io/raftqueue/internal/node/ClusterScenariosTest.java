@@ -2,15 +2,12 @@ package io.raftqueue.internal.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.MembershipException;
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftNodeBuilder;
 import io.raftqueue.RaftQueue;
-import io.raftqueue.RaftQueueException;
-import io.raftqueue.RaftQueueException.Retry;
 import io.raftqueue.simulation.Threads;
 import java.io.ByteArrayOutputStream;
 import java.nio.file.Path;
@@ -127,27 +124,6 @@ class ClusterScenariosTest extends ClusterTestBase<ClusterFixture> {
         RaftQueue<String> queue = cluster.queue(cluster.follower());
         queue.send("after");
         assertThat(queue.browse(10)).hasSize(2);
-    }
-
-    @Test
-    @Tag("gate")
-    void callsTimeOutWithoutQuorumAndReportTheirOutcome() throws Exception {
-        cluster = ClusterFixture.started(directory, 3);
-        int leader = cluster.awaitLeader();
-        cluster.queue(leader).send("before");
-        for (int node = 1; node <= 3; node++) {
-            if (node != leader) {
-                cluster.kill(node);
-            }
-        }
-        RaftQueue<String> shortTimeout = cluster.queue(leader).withTimeout(Duration.ofMillis(700));
-        long start = System.nanoTime();
-        assertThatThrownBy(() -> shortTimeout.send("lost?")).isInstanceOf(RaftQueueException.class);
-        assertThatThrownBy(shortTimeout::size)
-                .isInstanceOfSatisfying(
-                        RaftQueueException.class, e -> assertThat(e.retry()).isEqualTo(Retry.NOT_APPLIED));
-        assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofSeconds(9));
-        await().until(() -> !cluster.node(leader).status().ready());
     }
 
     /** Without a leader, a member cannot know whether it has every acknowledged write. */

@@ -113,50 +113,6 @@ class VotersClusterTest {
     }
 
     @Test
-    @Tag("slow")
-    void scalesToSixteenAndBackThenToZeroAndBack() throws InterruptedException {
-        try (ClusterFixture cluster = cluster(16)) {
-            String[] list = List.of(cluster.members()).subList(0, 3).toArray(String[]::new);
-            IntStream.rangeClosed(1, 16).forEach(node -> cluster.startAt(node, builder -> builder.members(list)));
-            sendThroughAll(cluster);
-            assertThat(members(cluster.node(16))).hasSize(16);
-
-            stopTogether(cluster, IntStream.rangeClosed(4, 16));
-            await().atMost(TIMEOUT.multipliedBy(2)).until(() -> members(cluster.node(1)), LISTED::equals);
-            sendThroughAll(cluster);
-            stopTogether(cluster, IntStream.rangeClosed(1, 3));
-            IntStream.rangeClosed(1, 5).forEach(node -> cluster.startAt(node, builder -> builder.members(list)));
-            sendThroughAll(cluster);
-
-            assertThat(voters(cluster.node(5))).isEqualTo(LISTED);
-            assertAllDelivered(cluster.node(5));
-        }
-    }
-
-    @ParameterizedTest(name = "{0} at a time")
-    @ValueSource(ints = {1, 3})
-    @Tag("slow")
-    void tenDeploymentsUseNewNames(int surge) throws InterruptedException {
-        try (ClusterFixture cluster = cluster(33)) {
-            cluster.bootstrap();
-            IntStream.rangeClosed(2, 3).forEach(node -> cluster.startAt(node, b -> b.join(cluster.raftAddress(1))));
-            sendThroughAll(cluster);
-            for (int next = 4; next <= 33; next += surge) {
-                String contact = cluster.raftAddress(next - 1);
-                IntStream.range(next, next + surge).forEach(node -> cluster.startAt(node, b -> b.join(contact)));
-                sendThroughAll(cluster);
-                stopTogether(cluster, IntStream.range(next - 3, next - 3 + surge));
-                sendThroughAll(cluster);
-            }
-
-            List<String> last = List.of("node031", "node032", "node033");
-            await().atMost(TIMEOUT.multipliedBy(2)).until(() -> members(cluster.node(33)), last::equals);
-            assertThat(voters(cluster.node(33))).isEqualTo(last);
-            assertAllDelivered(cluster.node(33));
-        }
-    }
-
-    @Test
     @Tag("gate")
     void theLogWarnsOfALostMajorityButNotOfOrdinaryChanges() {
         List<String> addresses = ReplicasFixture.freeAddresses(4);

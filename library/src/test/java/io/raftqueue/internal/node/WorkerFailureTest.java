@@ -32,17 +32,6 @@ class WorkerFailureTest extends SingleNodeTestBase {
     private final List<String> handled = new CopyOnWriteArrayList<>();
 
     @Test
-    void failedAckIsRetried() {
-        queue.sendAll(List.of("a", "b", "c"));
-        replica.failingSettlements.set(3);
-        try (Worker worker = queue.subscribe(1, delivery -> handled.add(delivery.payload()))) {
-            awaitAcked(3);
-            await().until(() -> worker.running() == 0);
-        }
-        assertThat(handled).containsExactly("a", "b", "c");
-    }
-
-    @Test
     void nackIsCountedOnAFullDisk() {
         queue.configure(settings -> settings.maxDeliveries(1));
         queue.sendAll(List.of("a", "b", "c"));

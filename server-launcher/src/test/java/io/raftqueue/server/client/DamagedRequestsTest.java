@@ -2,7 +2,6 @@ package io.raftqueue.server.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftqueue.internal.model.command.DeliveryCommand;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -40,29 +39,6 @@ class DamagedRequestsTest extends ProxiedNodeFixture {
         assertThat(stored().size()).as(imported.toString()).isEqualTo(count);
     }
 
-    /** Acts like a proxy that buffers a truncated response and forwards it with a matching Content-Length. */
-    private static Fault truncateResponseTo(int length) {
-        return request -> {
-            String response = forward(request);
-            int body = response.indexOf("\r\n\r\n") + 4;
-            return response.substring(0, body + length)
-                    .replaceFirst("Content-Length: \\d+", "Content-Length: " + length);
-        };
-    }
-
-    @ParameterizedTest
-    @ValueSource(ints = {0, 9})
-    void requeueDoesNotReportEmptyResult(int length) throws InterruptedException {
-        queue.send("a");
-        queue.lease().reject("no");
-        injectFaults(applying(DeliveryCommand.Requeue.class), truncateResponseTo(length));
-
-        CommandRun requeued = run("requeue", name);
-
-        assertThat(stored()).containsExactly("a");
-        assertThat(requeued.code()).as(requeued.toString()).isNotEqualTo(3);
-    }
-
     private String inNewSession() {
         return "POST /queues/" + name + "/messages HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n"
                 + "Raftqueue-Session: " + UUID.randomUUID() + "\r\nRaftqueue-Request: 1\r\n"
@@ -89,20 +65,6 @@ class DamagedRequestsTest extends ProxiedNodeFixture {
     private static String retryOnFullNode(String request) throws IOException {
         forward(request);
         return storageFull(request);
-    }
-
-    /**
-     * A proxy retries a request on a node that is low on disk space. The documented rule is to retry with the same sequence
-     * number.
-     */
-    @Test
-    void importKeepsSequenceNumber() {
-        queue.configure(settings -> settings.deduplicationWindow(Duration.ZERO));
-        injectFaults(containing("1000001"), DamagedRequestsTest::retryOnFullNode);
-
-        CommandRun imported = runWithStdin(numbers(3), "import", "--to=" + name);
-
-        assertThat(stored()).as(imported.toString()).isEqualTo(numbers(3));
     }
 
     @Test

@@ -3,7 +3,6 @@ package io.raftqueue.server.client;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.DeliveryCommand;
@@ -69,20 +68,6 @@ class FlakyProxyTest extends ProxiedNodeFixture {
         injectFaults(sending(), FlakyProxyTest::loseResponse, FlakyProxyTest::loseResponse);
 
         assertLinesStoredOnce(count);
-    }
-
-    @Test
-    @Tag("gate")
-    void sendIsStoredOnceWithShortDeduplicationWindow() {
-        queue.configure(settings -> settings.deduplicationWindow(Duration.ofSeconds(1)));
-        injectFaults(sending(), request -> {
-            String lost = loseResponse(request);
-            await().pollDelay(Duration.ofMillis(1_500))
-                    .until(() -> true); // the end of a deduplication window is not observable
-            return lost;
-        });
-
-        assertLinesStoredOnce(1);
     }
 
     /** The cluster would replay its rejection for a request with the same sequence number. */

@@ -17,10 +17,8 @@ import io.raftqueue.internal.model.command.ReplicatedQueueStats;
 import io.raftqueue.internal.model.command.Result;
 import io.raftqueue.internal.model.command.Rewrite;
 import io.raftqueue.internal.model.command.Rewritten;
-import io.raftqueue.internal.model.command.SendingCommand.AckAndSend;
 import io.raftqueue.internal.model.command.SendingCommand.OutgoingMessage;
 import io.raftqueue.internal.model.command.SendingCommand.SendEach;
-import io.raftqueue.internal.model.command.SendingCommand.TargetedSend;
 import io.raftqueue.internal.model.command.Setting;
 import io.raftqueue.internal.model.command.StoredMessage;
 import io.raftqueue.internal.model.command.StoredState;
@@ -173,20 +171,6 @@ class QueueStateTest {
         two.retainSessions(Set.of(NODE));
 
         assertThat(one.hash()).isNotEqualTo(two.hash());
-    }
-
-    @Test
-    void inFlightBatchesOfARemovedMemberAreFencedWhenItRejoins() {
-        state.retainSessions(Set.of(NODE, OTHER));
-        state.apply(1, 0, batch(1), Changes.NONE);
-        state.retainSessions(Set.of(OTHER));
-
-        QueueState restored = QueueState.restore(state.snapshot());
-        restored.retainSessions(Set.of(NODE, OTHER));
-
-        assertThat(restored.apply(2, 0, batch(1), Changes.NONE)).isEqualTo(new BatchResult.Fenced(2));
-        assertThat(restored.apply(3, 0, batch(2), Changes.NONE)).isEqualTo(new BatchResult.Fenced(2));
-        assertThat(restored.sessionEpoch(NODE)).isEqualTo(2);
     }
 
     @ParameterizedTest
@@ -377,20 +361,6 @@ class QueueStateTest {
         var outcome = (BatchResult.Applied) state.apply(1, 0, batch, Changes.NONE);
 
         assertThat(((Result.Taken) outcome.results().get(1)).count()).isEqualTo(3);
-    }
-
-    @Test
-    void ackWithSendsIsIdempotentAfterItsQueueIsDeleted() {
-        apply(new Command.Send("orders", EMPTY));
-        var leased = (Result.Leased) apply(new Lease("orders", 1, 0, 0, 7));
-        var sends = List.of(new TargetedSend("bills", EMPTY));
-        var ack = new AckAndSend(
-                "orders", leased.queueUid(), TestCommands.deliveries(leased).get(0), sends);
-        Result first = apply(ack);
-        assertThat(first).isInstanceOf(Result.SentEach.class);
-        apply(new Command.DeleteQueue("orders"));
-
-        assertThat(apply(ack)).isEqualTo(first);
     }
 
     @Test

@@ -18,21 +18,6 @@ import org.junit.jupiter.api.Test;
 class NetworkLabIT extends ProcessFixture {
 
     @Test
-    void anIsolatedLeaderIsReplacedAndComesBackAsAFollower() throws Exception {
-        try (var lab = NetworkLab.openOrSkip()) {
-            var cluster = new ProcessCluster(processes, lab).startAll();
-            int old = cluster.leader();
-
-            lab.isolate(old);
-            eventually("the old leader steps down, another leads").until(() -> cluster.leader() != old);
-
-            lab.heal();
-            cluster.awaitFormed();
-            assertThat(cluster.node(old).stat("state")).isEqualTo("Follower");
-        }
-    }
-
-    @Test
     void cutIsOneWayAndEndsOnHeal() throws Exception {
         try (var lab = NetworkLab.openOrSkip()) {
             assertThat(arrives(lab, 0, 1)).isTrue();

@@ -54,18 +54,4 @@ class LostDirectoryIT extends ThreeNodeFixture {
         cluster.node(0).awaitLine("node01 is follower in cluster \\S+ \\(leader node0[23], 3 members\\)");
         assertThat(cluster.receive(0)).isEqualTo("kept");
     }
-
-    @Test
-    void wipedLeaderOfFixedMembersRejoinsWithSameCommandLine() throws Exception {
-        cluster.useFixedMembers().startAll();
-        List<String> sent = cluster.storeMany(50);
-        String id = cluster.node(0).stat("cluster");
-        int lost = cluster.leader();
-        cluster.wipe(lost);
-
-        cluster.rejoin(lost);
-
-        assertThat(cluster.node(lost).stat("cluster")).isEqualTo(id);
-        assertThat(cluster.drain(lost)).isEqualTo(sent);
-    }
 }

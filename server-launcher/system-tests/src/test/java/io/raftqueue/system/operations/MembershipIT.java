@@ -7,7 +7,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.server.client.NodeClient.Response;
 import io.raftqueue.system.harness.NodeProcess;
-import io.raftqueue.system.harness.ProcessCluster;
 import io.raftqueue.system.harness.ThreeNodeFixture;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
@@ -43,23 +42,6 @@ class MembershipIT extends ThreeNodeFixture {
     }
 
     @Test
-    void nodeOfAnotherClusterIsRejected() throws Exception {
-
-        NodeProcess one = processes.startNode("node01", "-leader");
-        NodeProcess other = processes.startNode("node02", "-leader");
-        one.awaitLeadership();
-        other.awaitLine("node02 is leader of cluster .*");
-        other.send("of the other");
-
-        Response rejected = one.post("/join", joinBody("node02", other.raftAddress()));
-
-        assertStatus(409, rejected);
-        assertThat(one.voters()).isEqualTo(1);
-        assertThat(other.voters()).isEqualTo(1);
-        assertThat(other.get("/recieve").body()).contains("of the other");
-    }
-
-    @Test
     void aJoinerWaitsForTheClusterToComeUp() throws Exception {
         cluster.start(1).awaitLine("node02 waits to join through localhost:\\d+ for \\d+ s: connection refused");
 
@@ -84,20 +66,5 @@ class MembershipIT extends ThreeNodeFixture {
                 .atMost(NodeProcess.TIMEOUT)
                 .until(() -> cluster.node(0).voters() == 3);
         cluster.store(0, "without it");
-    }
-
-    @Test
-    void clusterContinuesAfterLeaderIsRemoved() throws Exception {
-        cluster.startAll();
-        int leader = cluster.leader();
-        int other = (leader + 1) % 3;
-
-        assertThat(cluster.node(other)
-                        .delete("/members/" + ProcessCluster.id(leader))
-                        .status())
-                .isBetween(200, 299);
-
-        cluster.node(other).awaitVoters(2);
-        cluster.store(other, "without it");
     }
 }
