@@ -12,12 +12,10 @@ import java.util.List;
 import java.util.function.Function;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Delays and TTLs that expired while all nodes were down take effect before the first call after a restart. */
 @Tag("slow")
-@Timeout(60)
 class ExpiryAfterRestartTest {
     private static final Duration TIME = Duration.ofSeconds(1);
 

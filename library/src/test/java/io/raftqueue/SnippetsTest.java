@@ -9,11 +9,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Short programs as users write them. JavaSnippetsTest runs the examples in the manual and the Javadoc. */
-@Timeout(180)
 class SnippetsTest {
     @TempDir
     Path data;

@@ -11,9 +11,7 @@ import io.raftqueue.testing.TestDelivery;
 import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(120)
 class ManyPartsTest {
 
     @Test

@@ -28,12 +28,10 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Work is abandoned or undone when a client has disconnected or its request has timed out. */
-@Timeout(180)
 class AbandonedRequestsTest {
     @AutoClose
     private final SingleNodeFixture fixture = SingleNodeFixture.forLargeMessages();

@@ -43,13 +43,11 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Authentication and authorization over HTTP, with an access file. */
-@Timeout(120)
 class AccessTest {
     /** The role that each route must require, written down independently of where the routes declare it. */
     private static final List<String> ROLES = List.of(

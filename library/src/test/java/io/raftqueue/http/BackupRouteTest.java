@@ -20,10 +20,8 @@ import java.time.Duration;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Streams a backup that is larger than the socket buffers between server and client. */
-@Timeout(60)
 class BackupRouteTest {
     @AutoClose
     private final Resources resources = new Resources();

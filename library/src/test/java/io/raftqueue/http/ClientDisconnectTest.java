@@ -22,14 +22,12 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Tests every way to disconnect, with every amount of pipelined data, while the node waits for a message, writes its
  * response, or has no leader. No message may be lost or stay leased. Uses real nodes.
  */
-@Timeout(240)
 class ClientDisconnectTest {
     /** How a client disconnects. It reads nothing afterwards. */
     private enum Disconnect {

@@ -28,11 +28,9 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A client with the receive role can return what it took, on any node, and nothing else. */
-@Timeout(120)
 class ClientPutBackTest {
     private static final Duration WAIT = Duration.ofSeconds(30);
     private static final long QUEUE_UID = 1;

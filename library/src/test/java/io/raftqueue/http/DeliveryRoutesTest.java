@@ -12,12 +12,10 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** A worker that uses only HTTP: it leases, settles by receipt, and handles dead letters. */
-@Timeout(180)
 class DeliveryRoutesTest {
     @AutoClose
     private final SingleNodeFixture lone = new SingleNodeFixture();

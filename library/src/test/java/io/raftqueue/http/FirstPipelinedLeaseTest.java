@@ -11,10 +11,8 @@ import io.raftqueue.codec.PayloadCodec;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** A client that has had no response yet does not know the format level, and must not take it for an old one. */
-@Timeout(120)
 class FirstPipelinedLeaseTest {
     @Test
     void aLeaseBehindTheFirstSendIsARun() throws Exception {

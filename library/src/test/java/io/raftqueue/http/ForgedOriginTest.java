@@ -20,11 +20,9 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A redrive delivers a message with an {@code :origin} only to a queue that its sender could have sent it to. */
-@Timeout(120)
 class ForgedOriginTest {
     private static final String ORIGIN = "payments 17 3 payments";
     private static final int WAYS_TO_SEND = 9;

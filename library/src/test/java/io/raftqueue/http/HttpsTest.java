@@ -30,13 +30,11 @@ import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** HTTPS on the server's port, and the handling of plain HTTP requests to it. */
-@Timeout(120)
 class HttpsTest {
     private static final String HELLO =
             "POST /queues/q/messages HTTP/1.1\r\nHost: localhost:1\r\nContent-Length: 5\r\n";

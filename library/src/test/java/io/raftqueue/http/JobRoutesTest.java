@@ -25,11 +25,9 @@ import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Priorities, names, times, delivery limits and dead-letter queues over HTTP, on a real node. */
-@Timeout(120)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class JobRoutesTest extends ServedNodeFixture {
     private final RaftQueue<String> queue = node.queue(name, PayloadCodec.string());

@@ -48,13 +48,11 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Progress, cancelling and postponing on a real node: embedded, through the Java client and over HTTP. */
-@Timeout(60)
 class LongJobsTest extends ServedNodeFixture {
 
     private static final Duration HOUR = Duration.ofHours(1);

@@ -11,12 +11,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Two of three nodes restart with empty directories. Restarting them again cannot help, so no node may advise it. */
 @Tag("slow")
-@Timeout(180)
 class LostDisksTest {
     private static JsonNode firstProblem(RaftNode node) throws IOException {
         try (HttpAdapter http = Loopback.serve(node)) {

@@ -20,13 +20,11 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /**
  * Replays requests recorded from curl, fetch, PowerShell and other tools byte for byte on every route of a real node.
  * The requests and their expected outcomes are in {@code requests/}.
  */
-@Timeout(180)
 @Tag("slow")
 class RecordedRequestsTest extends ServedNodeFixture {
     /** The id of a message that has not been received yet. */

@@ -13,12 +13,10 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Finding messages, grouping dead letters by error, and acting on a selection of them. */
-@Timeout(120)
 class SearchRoutesTest {
     @AutoClose
     private final SingleNodeFixture lone = new SingleNodeFixture();

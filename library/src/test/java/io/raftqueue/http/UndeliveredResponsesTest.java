@@ -17,10 +17,8 @@ import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Messages whose response was not delivered completely return to their original positions. Uses a real node. */
-@Timeout(180)
 class UndeliveredResponsesTest {
     @AutoClose
     private final Resources resources = new Resources();

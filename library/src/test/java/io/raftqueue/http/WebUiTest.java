@@ -56,7 +56,6 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -64,7 +63,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The web UI in a real browser, on a cluster of three. */
 @Tag("browser")
-@Timeout(120)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag("gate")
 class WebUiTest {

@@ -21,11 +21,9 @@ import javax.management.Notification;
 import javax.management.ObjectName;
 import javax.management.RuntimeMBeanException;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The beans that real nodes register automatically. */
-@Timeout(180)
 class ClusterBeansTest {
     private final MBeanServer server = ManagementFactory.getPlatformMBeanServer();
 

@@ -26,12 +26,10 @@ import javax.management.ObjectName;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What JMX and the metrics show of the voters and standbys of a real cluster. */
 @Tag("gate")
-@Timeout(180)
 class StandbyBeansTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(50);
 

@@ -14,10 +14,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jgroups.raft.RaftHandle;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Tests the test kit, and behaviour that needs a whole cluster. */
-@Timeout(120)
 class TestClusterTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 

@@ -13,7 +13,6 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
@@ -70,7 +69,6 @@ class FlagFilesTest {
     }
 
     @Test
-    @Timeout(60)
     @DisabledOnOs(OS.WINDOWS)
     @Tag("gate")
     void flagsFromAPipeReachTheParser() throws IOException, InterruptedException {

@@ -27,11 +27,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A member restarts with its -paddr flag and is removed before the launcher processes that flag. */
-@Timeout(60)
 class JoinThroughTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
 

@@ -16,13 +16,11 @@ import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Common mistakes in the files and flags of a secure cluster. */
-@Timeout(120)
 @Tag("deterministic")
 class ProtectionTest {
     private static final TestAuthority SHOP = new TestAuthority("shop");

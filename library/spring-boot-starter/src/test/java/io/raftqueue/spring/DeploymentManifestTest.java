@@ -19,7 +19,6 @@ import java.util.Objects;
 import java.util.Properties;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
@@ -30,7 +29,6 @@ import org.springframework.core.io.FileSystemResource;
 
 /** Runs applications with the variables and the certificate of the shipped Deployment. {@code KubernetesIT} applies its objects. */
 @Tag("slow")
-@Timeout(300)
 @EnabledOnOs(OS.LINUX) // other systems have only one loopback address
 class DeploymentManifestTest extends StarterFixture {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);

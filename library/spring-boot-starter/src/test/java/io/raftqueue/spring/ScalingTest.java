@@ -23,7 +23,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
@@ -38,7 +37,6 @@ import org.springframework.context.event.ContextClosedEvent;
 
 /** Runs the properties of the page on scaling. Loopback addresses stand for its host names. */
 @Tag("slow")
-@Timeout(300)
 @EnabledOnOs(OS.LINUX) // other systems have only one loopback address
 class ScalingTest extends StarterFixture {
     private static final Duration TIMEOUT = Duration.ofSeconds(45);

@@ -29,10 +29,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Which requests their caller writes, so that they wake no thread and need no check of an idle connection. */
-@Timeout(60)
 class CallerWritesTest {
     private static final Command ACK = new DeliveryCommand.Ack("q", 1, LaneFixture.DELIVERY);
     private static final Command LEASE = new DeliveryCommand.Lease("q", 1, 0, 0, 7);

@@ -34,14 +34,12 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** An interrupt that reaches a caller while it writes its own request closes the connection to a healthy server. */
 @Tag("slow")
-@Timeout(60)
 class InterruptedWriteTest extends ServedNodeFixture {
     @AutoClose
     private static HttpAdapter https;

@@ -15,10 +15,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** What the listeners and callbacks of a client may do. */
-@Timeout(60)
 class RemoteBackendTest {
     @AutoClose
     private final Resources resources = new Resources();

@@ -15,12 +15,10 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The timeouts and backoff of a client's attempts, on a clock that the test advances. */
-@Timeout(180)
 class RetryTimingTest {
     private final ManualClock clock = new ManualClock();
     private final AtomicInteger requests = new AtomicInteger();

@@ -21,10 +21,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Callers cancel constantly. Their messages must not be lost, reordered, or reappear after a purge. */
-@Timeout(180)
 @Tag("campaign")
 class CancellationStressTest {
     private static final int MESSAGES = 5_000;

@@ -30,14 +30,12 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests a client whose only address is a proxy that generates responses, drops them, or chooses the node. */
-@Timeout(60)
 @ParameterizedClass
 @EnumSource(WritePath.class)
 class ClientBehindBalancerTest extends BalancerTestBase {

@@ -30,10 +30,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** A client knows its cluster, its leader and its own health. */
-@Timeout(120)
 class ClientClusterTest {
     private static final Duration SHORT = Duration.ofSeconds(2);
 

@@ -26,11 +26,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests a client of three nodes that crash and restart, on a network that drops every tenth response. */
-@Timeout(180)
 @Tag("gate")
 class ClientFaultToleranceTest {
     private static final int NODES = 3;

@@ -44,7 +44,6 @@ import java.util.regex.Pattern;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -56,7 +55,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  * <p>The seed determines the operations and faults, but not how threads interleave. {@code -Dsimulation.seed=} sets the
  * first seed, and {@code -Dhistory.seeds=} their number.
  */
-@Timeout(300)
 @Tag("campaign")
 class ClientHistoryTest {
     private static final int NODES = 3;

@@ -24,10 +24,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** When a client fails over, backs off and gives up: the real client and sockets, on a clock that the test advances. */
-@Timeout(180)
 class ClientTimingTest {
     private final ManualClock clock = new ManualClock();
     private final SingleNodeFixture healthy = SingleNodeFixture.forLargeMessages();

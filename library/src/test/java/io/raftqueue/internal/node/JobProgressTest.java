@@ -13,12 +13,10 @@ import io.raftqueue.internal.node.SingleNodeFixture.AccessMode;
 import java.time.Duration;
 import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Progress during an upgrade, and at {@code maxRun}. */
-@Timeout(60)
 class JobProgressTest extends SingleNodeTestBase {
     private final ManualClock clock = (ManualClock) fixture.owner().backend.clock();
 

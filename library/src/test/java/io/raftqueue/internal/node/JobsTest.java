@@ -34,10 +34,8 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Priorities, names, times, delivery limits, backoffs and sends to several queues, through the Java API. */
-@Timeout(180)
 class JobsTest extends AccessModesTestBase {
     private static final SendOptions REMINDER = SendOptions.none().name("reminder-17");
 

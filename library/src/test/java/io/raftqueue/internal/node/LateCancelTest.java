@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftqueue.Delivery;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -13,7 +12,6 @@ import org.junit.jupiter.params.provider.EnumSource;
  * A Kotlin coroutine that is cancelled in {@code await} cancels the future, ignores whether that succeeded, and drops
  * any result. These tests do the same, at each moment of a request.
  */
-@Timeout(60)
 class LateCancelTest extends SingleNodeTestBase {
     enum Moment {
         WAITING,

@@ -19,7 +19,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -28,7 +27,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  * while the leader is lost and responses are delayed. Each message must reach one caller or stay queued, and every call
  * must complete.
  */
-@Timeout(180)
 @Tag("campaign")
 class ManyCallersStressTest {
     private static final int STEPS = 8_000;

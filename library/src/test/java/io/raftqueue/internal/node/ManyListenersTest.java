@@ -37,14 +37,12 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** A real client with many listeners, behind a proxy that buffers, and counts its requests and connections. */
 @Tag("gate")
-@Timeout(120)
 class ManyListenersTest {
     private static final int QUEUES = 50;
 

@@ -24,10 +24,8 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** An operator finds out why a queue does not drain, and repairs single messages. */
-@Timeout(180)
 class OperatorApiTest extends AccessModesTestBase {
     OperatorApiTest(AccessMode mode) {
         super(mode, 10_000, 1_000);

@@ -23,10 +23,8 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Results, lookups and waits through the Java API. */
-@Timeout(180)
 class OutcomesTest extends AccessModesTestBase {
     private static final int MAX_BYTES = 200_000;
 

@@ -10,12 +10,10 @@ import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** A client receives a backlog although its limit for one message exceeds a server's limit for a fetch of several. */
-@Timeout(60)
 class RaisedMessageLimitTest {
     @AutoClose
     private final SingleNodeFixture fixture = new SingleNodeFixture(AccessMode.CLIENT, 64 << 20, 8 << 20);

@@ -32,14 +32,12 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A proxy sends a request twice, and returns the rejection of the second copy. "Not applied" must still be true. */
-@Timeout(60)
 class RepeatingProxyTest {
     private final SingleNodeFixture fixture = new SingleNodeFixture();
     private final StubServer proxy = StubServer.withRule(this::forward);

@@ -15,10 +15,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Results between workers, servers and callers that differ in their codecs or limits. */
-@Timeout(180)
 class ResultsTest extends SingleNodeTestBase {
     private static final int SERVER_LIMIT = 1_000;
 

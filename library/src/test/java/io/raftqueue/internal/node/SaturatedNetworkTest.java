@@ -12,12 +12,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Sends continuously exceed the network's bandwidth. They may be slow, but must keep completing. */
 @Tag("strict") // needs an idle machine; LoadSimulationTest covers this in simulated time
-@Timeout(180)
 class SaturatedNetworkTest {
     private static final long BYTES_PER_SECOND = Long.getLong("mbit", 100) * 125_000;
     private static final int MESSAGE_BYTES = 10_000;

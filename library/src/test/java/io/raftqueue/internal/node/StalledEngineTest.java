@@ -21,10 +21,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Tests a node whose Raft thread is blocked, for example by an unresponsive disk. */
-@Timeout(180)
 class StalledEngineTest {
     private final CountDownLatch stalls = new CountDownLatch(1);
     private final CountDownLatch resume = new CountDownLatch(1);

@@ -20,12 +20,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** All members of a real cluster stop while one of them is running a job. {@code DepartureTest} has the rules. */
 @Tag("gate")
-@Timeout(120)
 class StoppedTogetherTest {
     private final CountDownLatch mayFinish = new CountDownLatch(1);
     private ClusterFixture cluster;

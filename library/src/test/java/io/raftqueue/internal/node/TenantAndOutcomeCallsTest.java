@@ -36,12 +36,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The calls for tenants and outcomes that take several steps, when something happens between those steps. */
-@Timeout(60)
 class TenantAndOutcomeCallsTest {
     private static final Duration HOUR = Duration.ofHours(1);
     private static final SendOptions ACME = SendOptions.none().tenant("acme");

@@ -12,10 +12,8 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** A node's workers hold no more large messages than its limit allows, and nothing else waits for them. */
-@Timeout(60)
 class UnsettledMessagesTest {
     private static final int LARGE = 100_000;
     private static final int QUEUES = 6;

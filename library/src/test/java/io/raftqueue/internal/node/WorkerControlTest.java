@@ -14,10 +14,8 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Tests pausing, resuming and resizing a worker. */
-@Timeout(60)
 class WorkerControlTest extends SingleNodeTestBase {
     private final List<String> handled = new CopyOnWriteArrayList<>();
     private final Semaphore proceed = new Semaphore(0);

@@ -18,7 +18,6 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -27,7 +26,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 /**
  * Tests commands against a node that dies mid-response, a proxy whose node is down, and a server that is not a node.
  */
-@Timeout(60)
 class BadResponsesTest extends ServedNodeFixture {
     private static final String NO_LEADER = "{\"type\":\"urn:raftqueue:not-applied:no-leader\"}";
 

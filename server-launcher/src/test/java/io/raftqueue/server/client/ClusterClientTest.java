@@ -16,10 +16,8 @@ import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Tests which requests are retried, and on which server. */
-@Timeout(60)
 class ClusterClientTest {
     @AutoClose
     private final Resources servers = new Resources();

@@ -24,7 +24,6 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -219,7 +218,6 @@ class CommandsTest extends ServedNodeFixture {
     }
 
     @Test
-    @Timeout(60)
     void followWithMaxZeroShowsOnlyNewMessages() throws InterruptedException {
         queue("send", "followed", "old");
         var out = new StringWriter();

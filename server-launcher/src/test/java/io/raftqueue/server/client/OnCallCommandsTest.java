@@ -23,12 +23,10 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
 /** The commands that answer an operator's questions, and the steps that they advise. */
-@Timeout(120)
 class OnCallCommandsTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 

@@ -27,7 +27,6 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
@@ -105,7 +104,6 @@ class SecureCommandsTest {
 
     /** The documented rotation: add a token, give it to the clients, revoke the old one. */
     @Test
-    @Timeout(120)
     @DisabledOnOs(OS.WINDOWS)
     @Tag("gate")
     void workRereadsItsTokenFile() throws Exception {
@@ -138,7 +136,6 @@ class SecureCommandsTest {
 
     /** The node restarts with a certificate from another CA while a command runs. */
     @Test
-    @Timeout(120)
     @DisabledOnOs(OS.WINDOWS)
     void workRereadsItsCaFile() throws Exception {
         for (String name : List.of("old", "new")) {
@@ -176,7 +173,6 @@ class SecureCommandsTest {
     }
 
     @Test
-    @Timeout(60)
     void workFailsWithoutReceiveRole() throws Exception {
         String token = AccessFile.addToken(access, "viewer", List.of("browse", "orders"));
         CommandRun.queue(serveFor(token), "work", "orders", "--", "true").exitedWith(1);

@@ -48,7 +48,6 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.ThrowingConsumer;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -59,7 +58,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  * refusal.
  */
 @Tag("slow")
-@Timeout(120)
 class SameAccessEverywhereTest {
     /** All may browse, because JMX shows a client nothing else. The queues under test start with "shop". */
     private static final Map<String, String> GRANTS = Map.of(

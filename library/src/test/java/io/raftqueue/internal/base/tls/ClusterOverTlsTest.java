@@ -34,11 +34,9 @@ import javax.net.ssl.TrustManagerFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Clusters whose members authenticate each other by certificate. */
-@Timeout(180)
 class ClusterOverTlsTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 

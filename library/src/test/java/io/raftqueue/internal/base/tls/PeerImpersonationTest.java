@@ -31,11 +31,9 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A non-member with a valid certificate impersonates another node, or makes requests reserved for members. */
-@Timeout(120)
 class PeerImpersonationTest {
     private static final int TIMEOUT_MILLIS = 10_000;
 

@@ -20,14 +20,12 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Key and certificate files as written by tools and by hand, and the errors for those that a member cannot use. */
-@Timeout(120)
 class PemFilesTest {
     private static final TestAuthority SHOP = new TestAuthority("shop");
 

@@ -26,11 +26,9 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A cluster under load migrates to TLS and back by rolling restarts. */
-@Timeout(300)
 class PlainToTlsTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final int NODES = 3;

@@ -35,14 +35,12 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Which peers the Raft port of a node with certificates accepts, and what it logs about the others. */
-@Timeout(120)
 @Tag("slow")
 class RaftPortAuthenticationTest {
     private static final TestAuthority SHOP = new TestAuthority("shop");

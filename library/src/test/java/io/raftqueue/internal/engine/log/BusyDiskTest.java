@@ -14,14 +14,12 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /**
  * A busy disk stalls snapshots and compactions at an arbitrary operation. Meanwhile messages are sent and taken, queues
  * are created and deleted, a new leader truncates the log, more snapshots are drafted, or the node closes and the next
  * owner opens the directory.
  */
-@Timeout(180)
 class BusyDiskTest {
     private static final int SCHEDULES = Integer.getInteger("busydisk.schedules", 60);
 

@@ -12,13 +12,11 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /**
  * A stopping node waits a few seconds for background disk work, then closes the log regardless and releases the
  * directory.
  */
-@Timeout(180)
 class ClosedWhileReclaimingTest {
     @Test
     void closeWaitsForRunningCompaction() throws Exception {

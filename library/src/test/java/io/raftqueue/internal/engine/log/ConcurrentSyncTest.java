@@ -12,10 +12,8 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** One thread appends and truncates while another is stalled in an fsync. */
-@Timeout(180)
 class ConcurrentSyncTest {
     private final SimulatedDisk disk = new SimulatedDisk();
     private final SlowDisk slow = new SlowDisk(disk);

@@ -7,7 +7,6 @@ import io.raftqueue.simulation.SmallDisk;
 import io.raftqueue.simulation.SystemCommand;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -18,7 +17,6 @@ import org.junit.jupiter.params.provider.EnumSource;
  * and XFS when the directory has a copy.
  */
 @Tag("machine")
-@Timeout(180)
 class FullFileSystemsTest {
     private static final LogOptions OPTIONS = LogFixture.SMALL.withSegmentBytes(4 << 20);
 

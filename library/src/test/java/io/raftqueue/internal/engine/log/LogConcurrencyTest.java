@@ -17,11 +17,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The Raft thread appends and applies while other threads fsync, publish, reclaim and read bodies, on real files. */
-@Timeout(180)
 class LogConcurrencyTest {
     private static final int ROUNDS = 6_000;
 

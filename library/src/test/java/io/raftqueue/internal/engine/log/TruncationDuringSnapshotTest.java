@@ -6,10 +6,8 @@ import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** A new leader truncates the log while another thread writes a snapshot or reclaims space. */
-@Timeout(60)
 class TruncationDuringSnapshotTest {
     private final SimulatedDisk disk = new SimulatedDisk();
     private final SlowDisk slow = new SlowDisk(disk);

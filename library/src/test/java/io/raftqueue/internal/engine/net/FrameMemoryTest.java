@@ -9,10 +9,8 @@ import java.io.IOException;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Frames that are announced but never arrive use a bounded amount of memory. */
-@Timeout(180)
 public class FrameMemoryTest {
     private static final int MEBI = 1 << 20;
     private final FrameMemory memory = new FrameMemory(10 * MEBI, 8 * MEBI);

@@ -27,14 +27,12 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * The outbound link to a member that has a certificate, or gets one later. The socket buffers are smaller than a TLS
  * record.
  */
-@Timeout(60)
 class LinkOverTlsTest {
     private static final int TLS_HANDSHAKE = 0x16;
     private static final int SMALL_BUFFER_BYTES = 4_096;

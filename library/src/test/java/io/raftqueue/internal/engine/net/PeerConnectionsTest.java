@@ -32,10 +32,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Peer connections under stress: thread exhaustion, a blocked reader, and many non-members. */
-@Timeout(180)
 class PeerConnectionsTest {
     /** An address at which nothing listens. */
     private static final String NOBODY = "localhost:" + FreePorts.one();

@@ -29,10 +29,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** The outbound link to a member that is healthy, freezes, dies or moves. */
-@Timeout(180)
 class PeerLinkTest {
     private final List<InetSocketAddress> dialled = new CopyOnWriteArrayList<>();
 

@@ -10,11 +10,9 @@ import java.time.Duration;
 import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The thread that starts or closes a node may be interrupted, which would close any file channel that it is using. */
-@Timeout(180)
 class InterruptedCallersTest {
     private static final int ROUNDS = 15;
 

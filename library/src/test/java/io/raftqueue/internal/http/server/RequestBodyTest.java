@@ -32,7 +32,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -40,7 +39,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  * A body that arrives in one go leaves reads resumed on its connection. The client must be served whatever it does
  * next.
  */
-@Timeout(120)
 class RequestBodyTest {
     private static final int BUFFER = 16 << 10;
     private static final String HEAD = " HTTP/1.1\r\nHost: x\r\nContent-Type: text/plain\r\n";

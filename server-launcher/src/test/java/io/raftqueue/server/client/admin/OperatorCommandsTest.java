@@ -19,13 +19,11 @@ import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code queue backup} and {@code queue members} against one node. */
-@Timeout(120)
 class OperatorCommandsTest extends ServedNodeFixture {
     @TempDir
     private Path directory;

@@ -19,14 +19,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /**
  * The wall clocks of three running nodes jump back and forth by an hour during a lease, a delay, a TTL and a
  * deduplication window. Each must last as long as configured.
  */
 @Tag("campaign")
-@Timeout(180)
 class JumpingClocksIT extends ThreeNodeFixture {
     private static final long DURATION_MILLIS = 4_000;
 

@@ -33,11 +33,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Legal requests that are large for the node's heap of 64 MB. The node exits at its first OutOfMemoryError. */
 @Tag("slow")
-@Timeout(300)
 class LargeRequestsIT extends ProcessFixture {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 

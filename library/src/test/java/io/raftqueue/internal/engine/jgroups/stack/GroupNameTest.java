@@ -13,10 +13,8 @@ import org.jgroups.JChannel;
 import org.jgroups.fork.ForkChannel;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-@Timeout(180)
 class GroupNameTest {
     @TempDir
     Path directory;

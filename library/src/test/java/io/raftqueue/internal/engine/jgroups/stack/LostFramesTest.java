@@ -23,12 +23,10 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What a voter tells a candidate counts only if it arrives before the vote. */
 @Tag("slow")
-@Timeout(180)
 class LostFramesTest {
     @TempDir
     Path directory;

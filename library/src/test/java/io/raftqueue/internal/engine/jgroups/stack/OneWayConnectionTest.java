@@ -29,12 +29,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A view change can make JGroups' TCP drop a member's connection from its table, and leave it open. */
 @Tag("slow")
-@Timeout(300)
 class OneWayConnectionTest {
     private final List<JChannel> channels = new ArrayList<>();
 

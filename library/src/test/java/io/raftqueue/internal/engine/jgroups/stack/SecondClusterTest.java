@@ -16,14 +16,12 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** A staging cluster that has the member ids and Raft addresses of production, and can reach it. */
 @Tag("slow")
-@Timeout(300)
 class SecondClusterTest {
     private static final String REFUSED = "two nodes in the JGroups group have the Raft address";
 

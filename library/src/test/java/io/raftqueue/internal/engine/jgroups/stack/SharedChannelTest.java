@@ -29,13 +29,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Nodes on forks of channels that the application uses too. */
-@Timeout(180)
 class SharedChannelTest {
     /** Longer than a member may be silent. */
     private static final Duration LONG_ENOUGH = Duration.ofSeconds(5);

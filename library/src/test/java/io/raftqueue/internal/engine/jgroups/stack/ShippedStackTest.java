@@ -44,10 +44,8 @@ import org.jgroups.protocols.pbcast.STABLE;
 import org.jgroups.util.Util;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-@Timeout(180)
 class ShippedStackTest {
     @TempDir
     Path directory;

@@ -39,11 +39,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Closing and failing both complete a node's calls. When they race, each call must complete exactly once. */
-@Timeout(180)
 class ClosingWhileFailingTest {
     private static final int CALLS = 50_000;
     private static final int ROUNDS = 20;

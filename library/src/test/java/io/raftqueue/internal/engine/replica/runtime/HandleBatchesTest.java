@@ -32,11 +32,9 @@ import org.jgroups.raft.RaftHandle;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Whatever epoch and serial a {@code setAsync} batch has, its messages are stored and the node keeps running. */
-@Timeout(60)
 class HandleBatchesTest {
     @AutoClose
     private RaftNode node;

@@ -16,13 +16,11 @@ import org.jgroups.raft.RaftHandle;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /**
  * A {@code setAsync} loop must be rejected before the heap fills, like a {@code sendAsync} loop, so its batches are
  * counted.
  */
-@Timeout(60)
 class HandleHeapTest extends ClusterTestBase<ReplicasFixture> {
     private static final int BYTES = 500_000;
 

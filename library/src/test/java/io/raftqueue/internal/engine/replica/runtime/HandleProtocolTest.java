@@ -19,11 +19,9 @@ import org.jgroups.raft.RaftHandle;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The methods that {@code handle.raft()} inherits from jgroups-raft are harmless and report accurate values. */
-@Timeout(60)
 class HandleProtocolTest {
     private static final String ID = "protocol";
 

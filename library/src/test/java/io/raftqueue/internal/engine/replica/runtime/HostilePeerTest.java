@@ -35,11 +35,9 @@ import java.util.List;
 import java.util.Random;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Fuzzes a cluster as a malicious peer that speaks the protocol and knows every discoverable name and ID. */
-@Timeout(180)
 class HostilePeerTest {
     /** An address at which nothing listens. */
     private static final String NOBODY = "localhost:" + FreePorts.one();

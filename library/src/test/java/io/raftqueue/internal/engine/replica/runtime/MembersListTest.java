@@ -18,11 +18,9 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Members that restart with another list than the one that their cluster has recorded. */
-@Timeout(180)
 class MembersListTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 

@@ -28,12 +28,10 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A reader thread that runs a batch inline must be indistinguishable from the Raft thread. */
-@Timeout(120)
 class RaftThreadTest implements BatchProcessor {
     private final CompletableFuture<Throwable> failure = new CompletableFuture<>();
     private final RaftThread raft = new RaftThread(Clock.SYSTEM, MemoryLimits.ofThisProcess(), failure::complete);

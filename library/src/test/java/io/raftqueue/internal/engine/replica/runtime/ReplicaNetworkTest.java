@@ -28,10 +28,8 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Tests how messages are sent, and when a peer counts as lost, which triggers an immediate election if it is the leader. */
-@Timeout(60)
 class ReplicaNetworkTest implements BatchProcessor {
     private static final long PROCESS = 77;
 

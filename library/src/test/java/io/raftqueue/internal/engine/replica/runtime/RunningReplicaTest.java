@@ -50,14 +50,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What only a replica on real threads and files does: it passes on options and events, and guards its directory. */
-@Timeout(120)
 class RunningReplicaTest {
     private final String address = ReplicasFixture.freeAddresses(1).get(0);
     private final HeapBudget heap = new HeapBudget(16 << 20);

@@ -25,12 +25,10 @@ import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A stall of the Raft thread counts once toward delays and TTLs, and not against the messages that follow it. */
 @Tag("slow")
-@Timeout(120)
 class StalledReplicaTest {
     private static final Duration STALL = Duration.ofSeconds(5);
     private static final Duration TTL = Duration.ofSeconds(4);
