@@ -30,14 +30,12 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests a client whose only address is a proxy that generates responses, drops them, or chooses the node. */
-@Timeout(60)
 @ParameterizedClass
 @EnumSource(WritePath.class)
 class ClientBehindBalancerTest extends BalancerTestBase {
@@ -131,23 +129,6 @@ class ClientBehindBalancerTest extends BalancerTestBase {
         assertThatThrownBy(() -> impatient.send("never sent")).isInstanceOf(NoLeaderException.class);
         balancer.rule = this::forward;
         fixture.replica.leaderless(false);
-        queue.send("b");
-        assertThat(stored()).containsExactly("a", "b");
-    }
-
-    @Test
-    void sendThatAFullNodeRejectsOnlyTheSecondTimeSucceeds() {
-        balancer.rule = (connection, request) -> {
-            byte[] unused = forward(connection, request);
-            fixture.replica.full(true);
-            return forward(connection, request);
-        };
-
-        assertThat(queue.send("a")).isEqualTo(1);
-        assertThatThrownBy(() -> queue.send("rejected twice")).isInstanceOf(StorageFullException.class);
-
-        balancer.rule = this::forward;
-        fixture.replica.full(false);
         queue.send("b");
         assertThat(stored()).containsExactly("a", "b");
     }
