@@ -310,7 +310,6 @@ class WebUiTest {
         page.locator(".outcome a").click();
         assertThat(page.locator("h1")).containsText("exports-failed");
         assertThat(page.locator(".detail pre")).hasText("bad");
-        cluster.node(1).deleteQueue("exports-failed").join();
     }
 
     @Test
@@ -936,6 +935,7 @@ class WebUiTest {
     @Test
     void supportsKeyboardNavigation() {
         queue("by-keyboard").send("typed");
+        queue("another").send("filtered out");
         Page page = open("");
         assertThat(page.locator("table.queues")).isVisible();
         page.keyboard().press("/");
@@ -1062,6 +1062,7 @@ class WebUiTest {
     @Test
     void promptsForTokenAndHonorsItsRoles() throws IOException {
         queue("guarded").send("a");
+        queue("forbidden").send("hidden from the token");
         Path file = Files.createFile(directory.resolve("access.txt"));
         String token = AccessFile.addToken(file, "support", List.of("browse", "guarded"));
         try (HttpAdapter guarded = Loopback.serve(cluster.node(1), file)) {

@@ -130,8 +130,9 @@ final class StarterRecorder {
         QueueTemplate template = context.getBean(QueueTemplate.class);
 
         transactions.executeWithoutResult(status -> template.sendOnCommit("small", "too large"));
-        await().until(() -> !jdbc.queryForList("SELECT seq FROM raftqueue_outbox WHERE error IS NOT NULL")
-                .isEmpty());
+        await().atMost(Duration.ofMinutes(1)) // main runs without the default of the tests
+                .until(() -> !jdbc.queryForList("SELECT seq FROM raftqueue_outbox WHERE error IS NOT NULL")
+                        .isEmpty());
         ((Lifecycle) context.getBean(Outbox.class)).stop();
 
         SendOptions none = SendOptions.none();
