@@ -24,7 +24,21 @@ public final class CommandFuzzTargets {
     }
 
     private static FuzzTarget codec(UnaryOperator<byte[]> readAndWrite, List<byte[]> seeds) {
-        return FuzzTarget.codec(seeds, readAndWrite, MalformedBytesException.class);
+        UnaryOperator<byte[]> checked = bytes -> {
+            try {
+                return readAndWrite.apply(bytes);
+            } catch (MalformedBytesException e) {
+                checkOffset(e, bytes);
+                throw e;
+            }
+        };
+        return FuzzTarget.codec(seeds, checked, MalformedBytesException.class);
+    }
+
+    private static void checkOffset(MalformedBytesException rejection, byte[] input) {
+        if (rejection.offset() < 0 || rejection.offset() > input.length) {
+            throw new AssertionError("the offset lies outside of the " + input.length + " bytes", rejection);
+        }
     }
 
     /** Decoded results are stored as runs; short lists are copied, so that the encoder has to rebuild the runs. */
@@ -35,15 +49,14 @@ public final class CommandFuzzTargets {
 
     /** Also decodes each slot individually, as a take does. */
     private static byte[] command(byte[] bytes) {
-        int slots = EncodedBatches.messageCount(bytes);
-        for (int slot = 0; slot < slots; slot++) {
-            MessageCodec.decode(EncodedBatches.message(bytes, slot));
+        try {
+            int slots = EncodedBatches.messageCount(bytes);
+            for (int slot = 0; slot < slots; slot++) {
+                MessageCodec.decode(EncodedBatches.message(bytes, slot));
+            }
+        } catch (MalformedBytesException e) {
+            checkOffset(e, bytes); // the decoder of whole batches must cope with these bytes too
         }
-        return batch(bytes);
-    }
-
-    /** Decodes and re-encodes a batch. */
-    static byte[] batch(byte[] bytes) {
         byte[] written = CommandCodec.encode(CommandCodec.decode(bytes));
         written[0] = CommandCodec.isInterim(bytes[0]) ? bytes[0] : written[0]; // interim levels are read as level 5
         return written;

@@ -1,54 +1,19 @@
 package io.raftqueue.internal.model.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.fail;
 
-import io.raftqueue.internal.base.wire.MalformedBytesException;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.UUID;
-import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/**
- * Decoding any input yields a value or a {@link MalformedBytesException}. Encodings are canonical, so decoded input
- * re-encodes to the same bytes. A failure message includes its seed.
- */
+/** Random commands and results survive encoding. {@link CommandFuzzTargets} has the properties of arbitrary bytes. */
 @Tag("slow")
 class CommandFuzzTest {
-    private static final int ROUNDS = 60_000;
-
-    @Test
-    void batches() {
-        fuzz(random -> CommandCodec.encode(batch(random)), CommandFuzzTargets::batch);
-    }
-
-    @Test
-    void messagesOfABatchBySlot() {
-        fuzz(random -> CommandCodec.encode(batch(random)), bytes -> {
-            for (int slot = 0; slot < Math.min(20, EncodedBatches.messageCount(bytes)); slot++) {
-                MessageCodec.decode(EncodedBatches.message(bytes, slot));
-            }
-            return bytes;
-        });
-    }
-
-    @Test
-    void messages() {
-        fuzz(random -> MessageCodec.encode(message(random)), bytes -> MessageCodec.encode(MessageCodec.decode(bytes)));
-    }
-
-    @Test
-    void results() {
-        fuzz(random -> ResultCodec.encode(results(random)), bytes -> ResultCodec.encode(ResultCodec.decode(bytes)));
-    }
-
     @Test
     void randomBatchesRoundTrip() {
         for (long seed = 0; seed < 3_000; seed++) {
@@ -61,37 +26,6 @@ class CommandFuzzTest {
                     .as("seed %d", seed)
                     .isEqualTo(results);
         }
-    }
-
-    private static void fuzz(java.util.function.Function<Random, byte[]> valid, UnaryOperator<byte[]> roundTrip) {
-        int read = 0;
-        for (long seed = 0; seed < ROUNDS; seed++) {
-            Random random = new Random(seed);
-            byte[] bytes = random.nextInt(8) == 0 ? noise(random) : Mutations.mutated(valid.apply(random), random);
-            try {
-                byte[] reencoded = roundTrip.apply(bytes);
-                read++;
-                if (!Arrays.equals(reencoded, bytes)) {
-                    fail("seed %d: %s was read, but is written as %s", seed, hex(bytes), hex(reencoded));
-                }
-            } catch (MalformedBytesException e) {
-                if (e.offset() < 0 || e.offset() > bytes.length) {
-                    fail("seed %d: offset outside the bytes: %s".formatted(seed, e.getMessage()), e);
-                }
-            } catch (RuntimeException | OutOfMemoryError e) {
-                fail("seed %d: %s throws %s".formatted(seed, hex(bytes), e), e);
-            }
-        }
-        assertThat(read).as("mutations that were still readable").isBetween(ROUNDS / 200, ROUNDS - 1);
-    }
-
-    private static byte[] noise(Random random) {
-        byte[] bytes = new byte[random.nextInt(200)];
-        random.nextBytes(bytes);
-        if (bytes.length > 0 && random.nextBoolean()) {
-            bytes[0] = 1;
-        }
-        return bytes;
     }
 
     private static CommandBatch batch(Random random) {
@@ -207,9 +141,5 @@ class CommandFuzzTest {
                     });
         }
         return results;
-    }
-
-    private static String hex(byte[] bytes) {
-        return HexFormat.of().formatHex(bytes);
     }
 }
