@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.NoSuchElementException;
+import java.util.Set;
 import java.util.Spliterator;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
@@ -228,16 +229,18 @@ class QueueViewTest extends AccessModesTestBase {
 
     @Test
     void iteratorSkipsRemovedMessages() {
-        messages(200).forEach(view::add);
+        int page = BrowseIterator.PAGE_SIZE; // the first page is a snapshot, which may still return removed messages
+        List<String> sent = messages(page + 10);
+        for (int from = 0; from < sent.size(); from += 500) { // within the fixture's limit on batches
+            view.addAll(sent.subList(from, Math.min(sent.size(), from + 500)));
+        }
         Iterator<String> messages = view.iterator();
         assertThat(messages.next()).isEqualTo("m0");
-        view.clear();
-        int seen = 1;
-        while (messages.hasNext()) {
-            messages.next();
-            seen++;
-        }
-        assertThat(seen).isBetween(1, 200);
+        assertThat(view.drainTo(new ArrayList<>(), page + 5)).isEqualTo(page + 5);
+        List<String> seen = new ArrayList<>();
+        messages.forEachRemaining(seen::add);
+        seen.removeAll(Set.copyOf(sent.subList(0, page)));
+        assertThat(seen).isEqualTo(sent.subList(page + 5, page + 10));
         assertThatThrownBy(messages::next).isInstanceOf(NoSuchElementException.class);
     }
 
