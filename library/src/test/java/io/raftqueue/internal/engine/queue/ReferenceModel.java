@@ -416,8 +416,7 @@ final class ReferenceModel {
         long maxDeliveries = queue.setting(Setting.MAX_DELIVERIES);
         message.until = 0;
         if (message.purged) {
-            queue.remove(message.id, OutcomeKind.CANCELLED);
-            queue.purged++;
+            discard(queue, message);
         } else if (failed
                 && maxDeliveries > 0
                 && message.deliveries >= maxDeliveries
@@ -448,9 +447,9 @@ final class ReferenceModel {
     private Result applyOnce(ClientCommand command) {
         long newest = requests.getOrDefault(command.session(), 0L);
         if (newest == 0 && command.request() > 1) {
-            return new Result.Refused(Result.Refusal.NO_SUCH_SESSION);
+            return new Result.Refused(Refusal.NO_SUCH_SESSION);
         } else if (command.request() < newest) {
-            return new Result.Refused(Result.Refusal.REQUEST_OVER);
+            return new Result.Refused(Refusal.REQUEST_OVER);
         } else if (command.request() > newest) {
             requests.put(command.session(), command.request());
             results.put(command.session(), new HashMap<>());
@@ -458,7 +457,7 @@ final class ReferenceModel {
         Map<Integer, Result> existing = results.get(command.session());
         if (existing.keySet().stream().anyMatch(position -> position > command.position())
                 && !existing.containsKey(command.position())) {
-            return new Result.Refused(Result.Refusal.PASSED_OVER);
+            return new Result.Refused(Refusal.PASSED_OVER);
         }
         if (bug == InjectedBug.RETRIED_REQUEST_REAPPLIED || !existing.containsKey(command.position())) {
             existing.put(command.position(), apply(command.command()));
@@ -602,23 +601,19 @@ final class ReferenceModel {
             return new Result.Requeued(0);
         }
         if (queue == null && !creates) {
-            return new Result.Refused(Result.Refusal.NO_SUCH_QUEUE);
+            return new Result.Refused(Refusal.NO_SUCH_QUEUE);
         }
         if (queue == null && queues.size() == maxQueues) {
-            return new Result.Refused(Result.Refusal.TOO_MANY_QUEUES);
+            return new Result.Refused(Refusal.TOO_MANY_QUEUES);
         }
         if (queue == null) {
             queue = create(
                     command.queue(), command.bodies() == 0 ? 0 : command.body(0).sentAtMillis());
         }
         if (command instanceof Command.Send send) {
-            return send(queue, List.of(new OutgoingMessage(send.message(), -1, -1)));
+            return send(queue, List.of(send.message()));
         } else if (command instanceof Command.SendAll all) {
-            return send(
-                    queue,
-                    all.messages().stream()
-                            .map(message -> new OutgoingMessage(message, -1, -1))
-                            .toList());
+            return send(queue, all.messages());
         } else if (command instanceof Command.Take take) {
             queue.tenants.mode = DeliveryMode.TAKE;
             Result result = take(queue, take);
@@ -744,25 +739,24 @@ final class ReferenceModel {
     }
 
     private Result redrive(ModelQueue queue, Redrive redrive) {
+        if (queue == null || queue.uid != redrive.queueUid()) {
+            return new Result.Requeued(0);
+        }
         ModelQueue target = queues.get(redrive.target());
-        if (queue != null
-                && queue.uid == redrive.queueUid()
-                && TopicModel.asTarget(redrive.target(), this) != null
+        if (TopicModel.asTarget(redrive.target(), this) != null
                 && target.setting(Setting.FIFO) == queue.setting(Setting.FIFO)
                 && !redrive.queue().equals(target.deadLetterQueue)) {
             return TopicModel.asTarget(redrive.target(), this);
         }
-        return queue == null || queue.uid != redrive.queueUid()
-                ? new Result.Requeued(0)
-                : redrive(queue, redrive.dead(), target, queue, redrive.messages());
+        return redrive(queue, redrive.dead(), target, queue, redrive.messages());
     }
 
     /** @param owner the queue whose command or task this is */
     Result redrive(ModelQueue queue, boolean dead, ModelQueue target, ModelQueue owner, List<Rewritten> messages) {
         if (target == null) {
-            return new Result.Refused(Result.Refusal.QUEUE_REQUIRED);
+            return new Result.Refused(Refusal.QUEUE_REQUIRED);
         } else if (queue.setting(Setting.FIFO) != target.setting(Setting.FIFO)) {
-            return new Result.Refused(Result.Refusal.DEAD_LETTER_KIND);
+            return new Result.Refused(Refusal.DEAD_LETTER_KIND);
         }
         int moved = 0;
         for (Rewritten item : messages) {
@@ -777,7 +771,7 @@ final class ReferenceModel {
             List<Message> then = new ArrayList<>(target.in(state -> !state.isDead()));
             then.add(new Message(0, item.content(), 0, 0));
             if (exceedsCapacity(target, then)) {
-                return moved == 0 ? new Result.Refused(Result.Refusal.QUEUE_FULL) : new Result.Requeued(moved);
+                return moved == 0 ? new Result.Refused(Refusal.QUEUE_FULL) : new Result.Requeued(moved);
             }
             int priority = item.content().group() == null ? item.content().priority() : 0;
             target.outcomes.onRedriven(item, queue, keyedId(target, item.content()));
@@ -948,15 +942,14 @@ final class ReferenceModel {
                 return new Result.Deleted(false);
             }
             if (message != null && message.state == StoredState.LEASED) {
-                return new Result.Refused(Result.Refusal.LEASED);
+                return new Result.Refused(Refusal.LEASED);
             }
             queue.remove(delete.id(), OutcomeKind.CANCELLED);
             queue.purged += message == null ? 0 : 1;
             return new Result.Deleted(message != null);
         } else if (command instanceof DeliveryCommand.PurgeDead) {
             List<Message> dead = queue.in(StoredState::isDead);
-            dead.forEach(message -> queue.remove(message.id, OutcomeKind.CANCELLED));
-            queue.purged += dead.size();
+            dead.forEach(message -> discard(queue, message));
             return new Result.Purged(dead.size());
         } else if (command instanceof Rewrite rewrite) {
             if (rewrite.queueUid() == queue.uid) {
@@ -1086,7 +1079,9 @@ final class ReferenceModel {
         return (maxMessages > 0 && live.size() > maxMessages) || (maxBytes > 0 && bytes > maxBytes);
     }
 
-    private Result send(ModelQueue queue, List<OutgoingMessage> messages) {
+    private Result send(ModelQueue queue, List<MessageBody> bodies) {
+        List<OutgoingMessage> messages =
+                bodies.stream().map(body -> new OutgoingMessage(body, -1, -1)).toList();
         List<Message> then = new ArrayList<>(queue.in(state -> !state.isDead()));
         for (int i = 0; i < messages.size(); i++) {
             if (isTooLarge(queue, messages.get(i))) {
@@ -1458,19 +1453,17 @@ final class ReferenceModel {
         return result;
     }
 
-    private record Acked(List<SendingCommand.TargetedSend> sends, List<Long> ids) {
-        boolean same(List<SendingCommand.TargetedSend> others) {
+    private record Acked(List<TargetedSend> sends, List<Long> ids) {
+        boolean same(List<TargetedSend> others) {
             return others.size() == sends.size()
-                    && IntStream.range(0, sends.size())
-                            .allMatch(i ->
-                                    others.get(i).queue().equals(sends.get(i).queue())
-                                            && others.get(i).sending().delayMillis()
-                                                    == sends.get(i).sending().delayMillis()
-                                            && others.get(i).sending().timeToLiveMillis()
-                                                    == sends.get(i).sending().timeToLiveMillis()
-                                            && sameContent(
-                                                    sends.get(i).message(),
-                                                    others.get(i).message()));
+                    && IntStream.range(0, sends.size()).allMatch(i -> same(sends.get(i), others.get(i)));
+        }
+
+        private static boolean same(TargetedSend one, TargetedSend other) {
+            return one.queue().equals(other.queue())
+                    && one.sending().delayMillis() == other.sending().delayMillis()
+                    && one.sending().timeToLiveMillis() == other.sending().timeToLiveMillis()
+                    && sameContent(one.message(), other.message());
         }
     }
 
@@ -1481,7 +1474,7 @@ final class ReferenceModel {
         if (before != null) {
             return before.same(ack.sends())
                     ? new Result.SentEach(before.ids())
-                    : new Result.Refused(Result.Refusal.KEY_REUSED);
+                    : new Result.Refused(Refusal.KEY_REUSED);
         }
         Message done = held(queue, ack.delivery());
         if (ack.queueUid() != queue.uid || done == null) {
@@ -1542,11 +1535,10 @@ final class ReferenceModel {
             keys.values().removeIf(key -> key.queue() == queue);
         }
         List<Message> gone = queue.in(state -> state == StoredState.READY || state == StoredState.DELAYED);
-        gone.forEach(message -> queue.remove(message.id, OutcomeKind.CANCELLED));
+        gone.forEach(message -> discard(queue, message));
         queue.in(state -> state == StoredState.LEASED).forEach(message -> message.purged = true);
         queue.returnable.clear();
         queue.tenants.onQueuePurged();
-        queue.purged += gone.size();
         return new Result.Purged(gone.size());
     }
 
@@ -1811,6 +1803,7 @@ final class ReferenceModel {
     private boolean nack(ModelQueue queue, DeliveryCommand.Nack nack, Delivery delivery) {
         Message message = held(queue, delivery);
         boolean rejects = nack.nackType() == NackType.REJECT;
+        boolean releases = nack.nackType() == NackType.RELEASE;
         if (message == null) {
             Message gone = queue.messages.get(delivery.id());
             return gone != null
@@ -1820,10 +1813,8 @@ final class ReferenceModel {
                             : gone.state == StoredState.READY || gone.state == StoredState.DELAYED);
         }
         message.receiptValid = false;
-        queue.failed += message.state == StoredState.LEASED && nack.nackType() != NackType.RELEASE && !message.cancelled
-                ? 1
-                : 0;
-        message.expirations = nack.nackType() == NackType.RELEASE ? message.expirations : 0;
+        queue.failed += message.state == StoredState.LEASED && !releases && !message.cancelled ? 1 : 0;
+        message.expirations = releases ? message.expirations : 0;
         if (nack.error() != null && !message.purged) {
             message.error = nack.error();
             message.errorBody = nextSecondaryBody(queue);
@@ -1832,15 +1823,11 @@ final class ReferenceModel {
             end(queue, message, false);
         } else if (rejects) {
             deadLetter(queue, message, StoredState.REJECTED);
-        } else if (nack.nackType() == NackType.RELEASE) {
-            uncount(message);
-            end(queue, message, false);
-            if (message.state == StoredState.READY && nack.delayMillis() > 0) {
-                message.state = StoredState.DELAYED;
-                message.until = time + nack.delayMillis();
-            }
         } else {
-            end(queue, message, true);
+            if (releases) {
+                uncount(message);
+            }
+            end(queue, message, !releases);
             if (message.state == StoredState.READY && nack.delayMillis() > 0) {
                 message.state = StoredState.DELAYED;
                 message.until = time + nack.delayMillis();
