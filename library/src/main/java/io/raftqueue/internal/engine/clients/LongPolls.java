@@ -24,7 +24,13 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /** Holds the requests with which clients before 0.6.0 wait for messages. Thread-safe and non-blocking. */
-final class LongPolls {
+record LongPolls(
+        QueueBackend backend,
+        NodeOptions options,
+        Responses responses,
+        WaitingClients waiting,
+        ClientWrites writes,
+        ScheduledExecutorService timer) {
     static final long MAX_WAIT_MILLIS = 60_000;
 
     /**
@@ -32,28 +38,6 @@ final class LongPolls {
      * its connection with a read barrier. The delay saves that cost on busy queues.
      */
     static final long BARRIER_DELAY_MILLIS = 100;
-
-    private final QueueBackend backend;
-    private final NodeOptions options;
-    private final Responses responses;
-    private final WaitingClients waiting;
-    private final ClientWrites writes;
-    private final ScheduledExecutorService timer;
-
-    LongPolls(
-            QueueBackend backend,
-            NodeOptions options,
-            Responses responses,
-            WaitingClients waiting,
-            ClientWrites writes,
-            ScheduledExecutorService timer) {
-        this.backend = backend;
-        this.options = options;
-        this.responses = responses;
-        this.waiting = waiting;
-        this.writes = writes;
-        this.timer = timer;
-    }
 
     /** @param endWait see {@link ClientService#respond} */
     CompletableFuture<ProtocolResponse> await(

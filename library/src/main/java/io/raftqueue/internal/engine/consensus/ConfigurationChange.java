@@ -1,25 +1,13 @@
 package io.raftqueue.internal.engine.consensus;
 
 import io.raftqueue.internal.engine.consensus.ConfigurationRejectedException.Reason;
-import io.raftqueue.internal.engine.consensus.FollowerStatus.State;
+import io.raftqueue.internal.engine.consensus.FollowerProgress.State;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.UUID;
 
 /** Checks whether a leader may start a configuration change (thesis 4.1 and 4.2.1; raft-dev, July 2015). */
-final class ConfigurationChange {
-    private final Server server;
-    private final Leadership leadership;
-    private final Configuration current;
-    private final Configuration next;
-
-    private ConfigurationChange(Server server, Leadership leadership, Configuration current, Configuration next) {
-        this.server = server;
-        this.leadership = leadership;
-        this.current = current;
-        this.next = next;
-    }
-
+record ConfigurationChange(Server server, Leadership leadership, Configuration current, Configuration next) {
     static void check(Server server, Configuration next, boolean force) {
         Leadership leadership = server.leadership;
         Configuration current = server.configurations.newest();

@@ -4,6 +4,7 @@ import io.raftqueue.internal.engine.consensus.RaftMessage.AppendRequest;
 import io.raftqueue.internal.engine.consensus.RaftMessage.AppendResponse;
 import io.raftqueue.internal.engine.consensus.RaftMessage.Heartbeat;
 import io.raftqueue.internal.engine.consensus.RaftMessage.HeartbeatResponse;
+import java.util.List;
 import java.util.UUID;
 
 /**
@@ -61,7 +62,7 @@ final class FollowerLog {
         server.time.onLeaderTime(
                 r.term(), r.time()); // if these are this leader's first entries, its time is accepted only now
         if (matched < prev + r.entries().size()) {
-            blockedBytes = Math.max(1, bytesOf(r)); // the disk was full after all
+            blockedBytes = Math.max(1, bytesOf(r.entries())); // the disk was full after all
             return;
         }
         verified = Math.max(verified, Math.max(matched, server.commitIndex));
@@ -97,7 +98,7 @@ final class FollowerLog {
      * all entries.
      */
     private boolean lacksDiskSpace(AppendRequest r) {
-        blockedBytes = Math.max(blockedBytes, bytesOf(r));
+        blockedBytes = Math.max(blockedBytes, bytesOf(r.entries()));
         boolean lacks = blockedBytes > 0 && !server.storage.hasSpaceFor(blockedBytes);
         if (!lacks) {
             blockedBytes = 0;
@@ -105,9 +106,9 @@ final class FollowerLog {
         return lacks;
     }
 
-    private static long bytesOf(AppendRequest r) {
+    static long bytesOf(List<Entry> entries) {
         long bytes = 0;
-        for (Entry e : r.entries()) {
+        for (Entry e : entries) {
             bytes += e.payload().length;
         }
         return bytes;

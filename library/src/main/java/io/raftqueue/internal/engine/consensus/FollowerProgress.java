@@ -1,10 +1,19 @@
 package io.raftqueue.internal.engine.consensus;
 
-import io.raftqueue.internal.engine.consensus.FollowerStatus.State;
 import java.util.ArrayDeque;
 
 /** The leader's view of one follower's replication progress, including the entries in flight to it. */
 final class FollowerProgress {
+    /** How the leader replicates to the follower. */
+    enum State {
+        /** The leader searches for the last matching index, one small probe at a time. */
+        PROBE,
+        /** The leader pipelines entries without waiting for each response. */
+        REPLICATE,
+        /** The entries that the follower needs have been compacted, so it receives a snapshot. */
+        SNAPSHOT
+    }
+
     private record InFlightBatch(long lastIndex, int entries, long bytes) {}
 
     private final ArrayDeque<InFlightBatch> inFlight = new ArrayDeque<>();
@@ -94,10 +103,6 @@ final class FollowerProgress {
 
     int inFlightEntries() {
         return inFlightEntries;
-    }
-
-    long inFlightBytes() {
-        return inFlightBytes;
     }
 
     /**

@@ -2,7 +2,6 @@ package io.raftqueue.internal.engine.consensus;
 
 import io.raftqueue.internal.engine.consensus.RaftMessage.ReadResponse;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -73,8 +72,7 @@ final class LeaderReads {
     List<Long> drainLocal() {
         List<Long> localReads = new ArrayList<>();
         for (List<PendingRead> readers : List.of(inRound, waiting)) {
-            for (Iterator<PendingRead> i = readers.iterator(); i.hasNext(); ) {
-                PendingRead r = i.next();
+            for (PendingRead r : readers) {
                 if (r.origin() == null) {
                     localReads.add(r.id());
                 }

@@ -425,8 +425,7 @@ final class Leadership {
             if (f.removedBy == 0) {
                 long millisSinceContact = f.hasResponded ? (now - f.lastContactAt) / 1_000_000 : -1;
                 long lag = server.storage.lastIndex() - f.match;
-                statuses.add(
-                        new FollowerStatus(f.member, f.state, f.match, lag, millisSinceContact, f.inFlightBytes()));
+                statuses.add(new FollowerStatus(f.member, f.match, lag, millisSinceContact));
             }
         }
         return statuses;

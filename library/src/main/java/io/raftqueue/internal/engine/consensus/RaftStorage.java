@@ -21,12 +21,6 @@ public interface RaftStorage {
     /** Returns the index of the last entry known to be on disk. Never exceeds lastIndex(); truncateFrom lowers it. */
     long durableIndex();
 
-    /** Returns the last index in the newest published snapshot, or 0 if there is none. */
-    long snapshotIndex();
-
-    /** Returns the term of the entry at {@link #snapshotIndex()}, or 0 if there is no snapshot. */
-    long snapshotTerm();
-
     /**
      * Returns the term of an entry: the snapshot's term at the snapshot's index, 0 at index 0, and -1 if there is no
      * such entry.

@@ -1,6 +1,6 @@
 package io.raftqueue.internal.engine.consensus;
 
-import io.raftqueue.internal.engine.consensus.FollowerStatus.State;
+import io.raftqueue.internal.engine.consensus.FollowerProgress.State;
 import io.raftqueue.internal.engine.consensus.RaftMessage.AppendRejected;
 import java.util.List;
 
@@ -70,11 +70,7 @@ final class Replication {
             f.lastProgressAt = server.now;
             return;
         }
-        long bytes = 0;
-        for (Entry e : entries) {
-            bytes += e.payload().length;
-        }
-        f.recordSent(prev + entries.size(), entries.size(), bytes, server.now);
+        f.recordSent(prev + entries.size(), entries.size(), FollowerLog.bytesOf(entries), server.now);
     }
 
     void onAck(FollowerProgress f, long verified, long durable, boolean isAppendResponse) {

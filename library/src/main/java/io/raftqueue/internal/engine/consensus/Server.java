@@ -88,8 +88,7 @@ final class Server {
     }
 
     boolean isVoter() {
-        Configuration c = configuration();
-        return c != null && c.isVoter(self);
+        return countsTowardsQuorum(self);
     }
 
     /**

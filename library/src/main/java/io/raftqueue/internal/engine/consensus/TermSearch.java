@@ -13,10 +13,8 @@ public final class TermSearch {
         while (low < high) {
             long middle = low + (high - low + 1) / 2;
             long middleTerm = storage.termAt(middle);
-            if (middleTerm != -1 && middleTerm <= term) {
+            if (middleTerm == -1 || middleTerm <= term) { // a compacted entry is older than all others
                 low = middle;
-            } else if (middleTerm == -1) {
-                low = middle; // compacted, so older than all entries
             } else {
                 high = middle - 1;
             }

@@ -16,11 +16,10 @@ public final class BackupReader {
     /**
      * A summary of a valid backup.
      *
-     * @param index of the last log entry that it covers
      * @param messages the number of messages in it, in any state
      * @param bytes its length
      */
-    public record Content(BackupOrigin origin, long index, long term, long messages, long bytes) {}
+    public record Content(BackupOrigin origin, long messages, long bytes) {}
 
     /** Receives the backup's snapshot: the first frame in chunks, and each later one after it has been verified. */
     interface Sink {
@@ -118,8 +117,7 @@ public final class BackupReader {
         if (in.read() >= 0) {
             throw corruption("it has trailing data");
         }
-        StoredSnapshot stored = snapshot.file().snapshot();
-        return new Content(origin, stored.index(), stored.term(), messages, end);
+        return new Content(origin, messages, end);
     }
 
     private TransferredSnapshot readFirstFrame() throws IOException {

@@ -1,7 +1,6 @@
 package io.raftqueue.internal.engine.log;
 
 import io.raftqueue.internal.engine.consensus.Entry;
-import java.util.zip.CRC32C;
 
 /**
  * The checksums of the blocks of one large record. The files have only a checksum for each whole record. These are
@@ -117,9 +116,7 @@ final class BlockChecksums {
     }
 
     private int checksum(byte[] bytes, int offset, int block) {
-        CRC32C crc = new CRC32C();
-        crc.update(bytes, offset, start(block + 1) - start(block));
-        int value = (int) crc.getValue() ^ seed;
+        int value = Checksum.plain(bytes, offset, start(block + 1) - start(block)) ^ seed;
         return value == 0 ? 1 : value;
     }
 }

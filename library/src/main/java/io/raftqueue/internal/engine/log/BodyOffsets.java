@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -200,9 +199,8 @@ final class BodyOffsets {
     }
 
     private static int checksum(long identity, int record, int slot, byte[] bytes, int from, int length) {
-        CRC32C crc = new CRC32C();
-        crc.update(bytes, from, length);
-        return (int) crc.getValue() ^ Long.hashCode(((identity * MIXER + record) * MIXER + slot) * MIXER);
+        return Checksum.plain(bytes, from, length)
+                ^ Long.hashCode(((identity * MIXER + record) * MIXER + slot) * MIXER);
     }
 
     /**

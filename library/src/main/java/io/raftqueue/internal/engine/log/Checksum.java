@@ -44,10 +44,15 @@ final class Checksum {
      */
     void seal(byte[] head, int headFrom, StateInFile state, byte[] tail) {
         int end = tail.length - Integer.BYTES;
-        CRC32C ofTail = new CRC32C();
-        ofTail.update(tail, 0, end);
         int upToTail = concat(of(head, headFrom, head.length - headFrom), state.crc(), state.size());
-        ByteBuffer.wrap(tail).putInt(end, concat(upToTail, (int) ofTail.getValue(), end));
+        ByteBuffer.wrap(tail).putInt(end, concat(upToTail, plain(tail, 0, end), end));
+    }
+
+    /** Returns the CRC32C of the bytes alone. {@link #UNSALTED} differs: it puts zeros before them. */
+    static int plain(byte[] bytes, int offset, int length) {
+        CRC32C crc = new CRC32C();
+        crc.update(bytes, offset, length);
+        return (int) crc.getValue();
     }
 
     /**

@@ -28,8 +28,7 @@ final class FlippedBit {
             if (file.size() < Integer.BYTES || file.size() > MAX_CORRECTED_BYTES) {
                 return false;
             }
-            bytes = new byte[(int) file.size()];
-            Rereads.confirmed(file, ByteBuffer.wrap(bytes), 0);
+            bytes = Rereads.confirmed(file, 0, (int) file.size()).array();
         }
         int length = bytes.length - Integer.BYTES;
         int difference = ByteBuffer.wrap(bytes).getInt(length) ^ checksum.of(bytes, 0, length);

@@ -26,8 +26,7 @@ final class FormerAddressesFile {
             return Set.of();
         }
         try (DiskFile file = disk.open(NAME)) {
-            ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(MAX_BYTES, file.size()));
-            Rereads.confirmed(file, bytes, 0);
+            ByteBuffer bytes = Rereads.confirmed(file, 0, (int) Math.min(MAX_BYTES, file.size()));
             String text = new String(bytes.array(), StandardCharsets.UTF_8);
             Set<String> addresses = text.lines().skip(1).collect(Collectors.toSet());
             if (!text.equals(format(addresses))) {

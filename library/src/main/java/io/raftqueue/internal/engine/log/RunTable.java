@@ -455,9 +455,7 @@ final class RunTable {
     }
 
     private int checksumDifference(byte[] bytes, int block) {
-        CRC32C crc = new CRC32C();
-        crc.update(bytes, 0, bytes.length);
-        return (int) crc.getValue() ^ checksums[block];
+        return Checksum.plain(bytes, 0, bytes.length) ^ checksums[block];
     }
 
     /** Rejects most of the wider damage that passes for a flipped bit. */

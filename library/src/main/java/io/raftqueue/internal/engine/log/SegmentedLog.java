@@ -93,12 +93,12 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
         return writer.durable();
     }
 
-    @Override
+    /** Returns the last index in the newest published snapshot, or 0 if there is none. */
     public long snapshotIndex() {
         return parts.snapshots.newest().snapshot().index();
     }
 
-    @Override
+    /** Returns the term of the entry at {@link #snapshotIndex()}, or 0 if there is no snapshot. */
     public long snapshotTerm() {
         return parts.snapshots.newest().snapshot().term();
     }

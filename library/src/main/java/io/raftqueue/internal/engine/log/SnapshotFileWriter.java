@@ -99,8 +99,7 @@ final class SnapshotFileWriter implements AutoCloseable {
         fields.writeMembersAndQueues(lists);
         long listsStart = state.position() + stateBytes;
         write(ByteBuffer.wrap(lists.backing(), 0, lists.size()), listsStart);
-        CRC32C listsCrc = new CRC32C();
-        listsCrc.update(lists.backing(), 0, lists.size());
+        int listsCrc = Checksum.plain(lists.backing(), 0, lists.size());
 
         FileAppender end = new FileAppender(disk, file(), listsStart + lists.size());
         end.append(fields.runs());
@@ -108,7 +107,7 @@ final class SnapshotFileWriter implements AutoCloseable {
 
         byte[] head = fields.encodeHead(stateBytes, lists.size() + runs.size() + Integer.BYTES);
         int crc = Checksum.concat(checksum.of(head, 0, head.length), state.crc(), stateBytes);
-        crc = Checksum.concat(crc, (int) listsCrc.getValue(), lists.size());
+        crc = Checksum.concat(crc, listsCrc, lists.size());
         end.appendInt(Checksum.concat(crc, runs.crc(), runs.size()));
         end.flush();
         write(ByteBuffer.wrap(head), 0);

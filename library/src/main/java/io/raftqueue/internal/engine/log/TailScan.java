@@ -4,6 +4,7 @@ import io.raftqueue.internal.engine.log.RecordFormat.Header;
 import io.raftqueue.internal.engine.log.disk.DiskFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 
 /** Scans the bytes after the last intact record of a segment, to distinguish a torn write from corruption. */
 record TailScan(DiskFile file, Checksum checksum) {
@@ -69,8 +70,7 @@ record TailScan(DiskFile file, Checksum checksum) {
     private boolean isIntact(Header header, long at) throws IOException {
         byte[] record = new byte[RecordFormat.HEADER_BYTES + header.length()];
         Rereads.confirmed(file, ByteBuffer.wrap(record), at);
-        byte[] payload = new byte[header.length()];
-        System.arraycopy(record, RecordFormat.HEADER_BYTES, payload, 0, payload.length);
+        byte[] payload = Arrays.copyOfRange(record, RecordFormat.HEADER_BYTES, record.length);
         return checksum.of(record, RecordFormat.CHECKSUM_OFFSET, payload) == header.checksum();
     }
 }

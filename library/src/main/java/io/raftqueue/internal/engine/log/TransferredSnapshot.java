@@ -20,7 +20,7 @@ record TransferredSnapshot(SnapshotFile file, List<MessageRange> taken) {
                 all.add(taken.get(next++));
             }
             if (queue.head() < queue.next()) {
-                all.add(new MessageRange(queue.uid(), queue.head(), queue.next() - queue.head()));
+                all.add(queue.waiting());
             }
         }
         return all;

@@ -129,9 +129,7 @@ public final class ClusterIdentity {
     List<Member> formerPeers() {
         return formerConfiguration == null
                 ? List.of()
-                : formerConfiguration.members().stream()
-                        .filter(member -> !member.incarnation().equals(self.incarnation()))
-                        .toList();
+                : formerConfiguration.without(self.incarnation()).members();
     }
 
     /** Reads from the log and its snapshot whether this node was a member before. */

@@ -70,10 +70,6 @@ public final class MemberDamage {
 
     private List<Member> others() {
         Configuration configuration = consensus.configuration();
-        return configuration == null
-                ? List.of()
-                : configuration.members().stream()
-                        .filter(member -> !member.incarnation().equals(self))
-                        .toList();
+        return configuration == null ? List.of() : configuration.without(self).members();
     }
 }

@@ -325,7 +325,7 @@ final class MembershipChanges {
                         && m.raftAddress().equals(task.request.raftAddress()));
         if (now - task.since >= HELLO_LIMIT_NANOS || now - task.deadline >= 0) {
             // Not earlier: the node may have been restarted with the right transport since the last connection.
-            String otherTransport = reachability.transportConflict(task.request.raftAddress());
+            String otherTransport = peers.transportConflict(task.request.raftAddress());
             if (otherTransport != null) {
                 return conflict(otherTransport);
             }

@@ -72,10 +72,8 @@ public final class PeerHealth {
         }
         sent = true;
         sentAt = now;
-        for (Member m : configuration.members()) {
-            if (!m.incarnation().equals(self)) {
-                send.accept(m, new Presence(storageFull));
-            }
+        for (Member m : configuration.without(self).members()) {
+            send.accept(m, new Presence(storageFull));
         }
         seen.keySet().removeIf(id -> configuration.member(id) == null);
         leavingAt.keySet().retainAll(seen.keySet());

@@ -84,9 +84,4 @@ public final class Reachability {
     public @Nullable String connectionProblem(String raftAddress) {
         return peers.connectionProblem(raftAddress);
     }
-
-    @Nullable
-    String transportConflict(String raftAddress) {
-        return peers.transportConflict(raftAddress);
-    }
 }

@@ -9,19 +9,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Finds out that a node without data was started with another transport than its cluster. Owned by the Raft thread. */
-final class TransportConflicts {
-    private final LocalNode self;
-    private final PeerNetwork network;
-    private final ClusterIdentity cluster;
-    private final Discovery discovery;
-
-    TransportConflicts(LocalNode self, PeerNetwork network, ClusterIdentity cluster, Discovery discovery) {
-        this.self = self;
-        this.network = network;
-        this.cluster = cluster;
-        this.discovery = discovery;
-    }
-
+record TransportConflicts(LocalNode self, PeerNetwork network, ClusterIdentity cluster, Discovery discovery) {
     /** Returns why this node must stop, or null. */
     @Nullable
     MembershipException check() {

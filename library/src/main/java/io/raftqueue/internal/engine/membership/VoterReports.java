@@ -52,10 +52,8 @@ final class VoterReports {
         }
         sent = true;
         sentAt = now;
-        for (Member member : members.members()) {
-            if (!member.incarnation().equals(self)) {
-                peers.send(member.incarnation(), member, own);
-            }
+        for (Member member : members.without(self).members()) {
+            peers.send(member.incarnation(), member, own);
         }
     }
 

@@ -370,7 +370,7 @@ final class Backlog {
             var bucket = new BacklogBucket(count, size, 0);
             bucket.partial = i == 0 && level > 1 && form == 1;
             if (level > 1 && bucket.sizesDiffer()) {
-                bucket.maxMessageBytes = in.getVarint(0, Long.MAX_VALUE, "largest message of a bucket");
+                bucket.maxMessageBytes = in.getNumber("largest message of a bucket");
             }
             previous += in.getSigned();
             bucket.sentAt = previous;

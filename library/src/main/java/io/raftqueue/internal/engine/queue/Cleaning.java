@@ -70,9 +70,9 @@ final class Cleaning {
             if (queue.topic != null) {
                 long copies = queue.topic.copiesPerMessage();
                 List<QueueData> subscribers = TopicRules.subscribers(queue, queues);
-                long live = subscribers.stream().mapToLong(Cleaning::liveBytes).sum();
+                long live = subscribers.stream().mapToLong(QueueData::logBytes).sum();
                 for (QueueData each : subscribers) {
-                    long alike = live / Math.max(1, liveBytes(each));
+                    long alike = live / Math.max(1, each.logBytes());
                     sharers.merge(each.name(), Math.max(1, Math.min(copies, alike)), Math::max);
                 }
             }
@@ -88,11 +88,6 @@ final class Cleaning {
     private static long deadBytes(QueueData queue, Map<String, Long> sharers) {
         return share(queue.bodies.primary.deadBytes(), queue, sharers)
                 + queue.bodies.secondary.bodies().deadBytes();
-    }
-
-    private static long liveBytes(QueueData queue) {
-        MessageIdRange range = queue.range();
-        return queue.tracked.logBytes() + BodyQueue.estimatedLogBytes(range.count(), range.storedBytes());
     }
 
     /** @param divisors the sharers for the bytes in the log, or none for the bytes in a backup */
@@ -112,7 +107,7 @@ final class Cleaning {
     }
 
     private static boolean coversRange(QueueData queue, long minGain, Map<String, Long> sharers) {
-        return deadBytes(queue, sharers) / minGain >= liveBytes(queue);
+        return deadBytes(queue, sharers) / minGain >= queue.logBytes();
     }
 
     /** Returns the oldest live bodies of the body queue with the most dead bytes, up to one that must stay. */

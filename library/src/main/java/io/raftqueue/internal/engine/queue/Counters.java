@@ -52,20 +52,20 @@ final class Counters {
         var counters = new Counters();
         counters.taken = in.getVarint(0, takenBound - 1, "taken");
         counters.purged = in.getVarint(0, Long.MAX_VALUE - counters.taken, "purged");
-        counters.refused = in.getVarint(0, Long.MAX_VALUE, "refused");
+        counters.refused = in.getNumber("refused");
         return counters;
     }
 
     void readLevel5(WireReader in, MessageIdRange range, int level) {
-        putBack = in.getVarint(0, Long.MAX_VALUE, "put back");
+        putBack = in.getNumber("put back");
         // From level 7 on, messages with a priority overtake the range.
         acked = in.getVarint(0, (level < CommandCodec.LEVEL_7 ? range.firstId() : range.nextId()) - 1, "acked");
-        redelivered = in.getVarint(0, Long.MAX_VALUE, "redelivered");
-        deadLettered = in.getVarint(0, Long.MAX_VALUE, "dead-lettered");
+        redelivered = in.getNumber("redelivered");
+        deadLettered = in.getNumber("dead-lettered");
         expired = in.getVarint(0, range.nextId() - 1, "expired");
     }
 
     void readLevel7(WireReader in) {
-        failed = in.getVarint(0, Long.MAX_VALUE, "failed");
+        failed = in.getNumber("failed");
     }
 }

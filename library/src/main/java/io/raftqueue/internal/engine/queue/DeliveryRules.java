@@ -120,7 +120,7 @@ final class DeliveryRules {
             purge(queue, message);
         } else if (leased && exceededMaxDeliveries(queue, message)) {
             deadLetter(queue, message, StoredState.FAILED);
-        } else if (message.expires > 0 && message.expires <= time) {
+        } else if (message.hasExpired(time)) {
             expire(queue, message);
         } else {
             makeReady(queue, message);

@@ -116,7 +116,7 @@ final class KeyTable {
             }
             long id = in.getVarint(1, Long.MAX_VALUE, "id");
             long content = in.getLong();
-            table.put(hash, id, content, in.getVarint(0, Long.MAX_VALUE, "time of a key"));
+            table.put(hash, id, content, in.getNumber("time of a key"));
             previous = hash;
         }
         return table;

@@ -119,13 +119,10 @@ final class MessageBodies {
 
     /** Stores an error text with the message, replacing any earlier one. */
     void setError(TrackedMessage message, MessageBody text, int slot, LongSupplier uids, ChangeRuns runs, Rules rules) {
-        long before = message.errorBody;
-        long bytes = message.errorBytes;
-        message.errorBody = secondary.add(slot, uids, runs);
+        long body = secondary.add(slot, uids, runs);
+        releaseError(message, runs);
+        message.errorBody = body;
         message.errorBytes = storedBytes(text, rules);
-        if (before > 0) {
-            releaseOne(secondary.uid(), before, bytes, runs);
-        }
     }
 
     /** Replaces the body of a dead letter, and releases the old one. */

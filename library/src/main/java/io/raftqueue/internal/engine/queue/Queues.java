@@ -190,7 +190,7 @@ final class Queues {
         return new QueueUsage(
                 queue.tracked.size(),
                 queue.tracked.progressValues(),
-                queue.tracked.deadCount(),
+                queue.tracked.dead(),
                 queue.indexedBytes,
                 queue.range().expiryHeapBytes(),
                 queue.labelHeapBytes(),
@@ -435,14 +435,14 @@ final class Queues {
      * @param version the snapshot version
      */
     static Queues read(WireReader in, int version, IntFunction<Rules> byLevel) {
-        int maxQueues = (int) in.getVarint(0, Integer.MAX_VALUE, "maximum number of queues");
+        int maxQueues = in.getSmallNumber("maximum number of queues");
         int level = CommandCodec.isInterim(version) ? CommandCodec.LEVEL_5 : version;
         Queues queues = new Queues(maxQueues, level, byLevel);
         InterimLevels interim = CommandCodec.isInterim(version) ? new InterimLevels(queues.settled) : null;
         queues.nextUid = in.getVarint(1, Long.MAX_VALUE, "next queue uid");
         queues.idFloor = in.getVarint(1, Long.MAX_VALUE, "id floor");
         if (level > 1) {
-            queues.secret = in.getVarint(0, Long.MAX_VALUE, "secret");
+            queues.secret = in.getNumber("secret");
             queues.sends = new SendRules(queues, IdempotencyKeys.read(in, queues, version));
         }
         if (interim != null) {

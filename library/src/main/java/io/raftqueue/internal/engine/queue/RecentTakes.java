@@ -213,8 +213,8 @@ final class RecentTakes {
             long id = in.getVarint(1, Long.MAX_VALUE, "id");
             long more = useRuns ? in.getVarint(0, Long.MAX_VALUE - id, "length of a run") : 0;
             Metadata metadata = new Metadata(
-                    (int) in.getVarint(0, Integer.MAX_VALUE, "number of deliveries"),
-                    in.getVarint(0, Long.MAX_VALUE, "expiry time"),
+                    in.getSmallNumber("number of deliveries"),
+                    in.getNumber("expiry time"),
                     in.getVarint(0, Setting.TIME_TO_LIVE.max() + 1, "time to live") - 1,
                     hasNames && in.getFlag());
             boolean separated = queue != previous && byQueue.containsKey(queue);

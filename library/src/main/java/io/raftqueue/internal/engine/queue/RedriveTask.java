@@ -175,8 +175,7 @@ final class RedriveTask {
         List<StoredMessage> messages = source == null ? List.of() : nextMessages(source, limit);
         return new RedrivePage(
                 plan,
-                new RedriveStep.Basis(
-                        Objects.requireNonNull(queues.find(plan.queue())).uid(), progress.id(), steps, appliedIndex),
+                new RedriveStep.Basis(owner(queues).uid(), progress.id(), steps, appliedIndex),
                 progress.state(),
                 isInQueue(),
                 messages.stream()

@@ -101,7 +101,7 @@ final class ReturnableIds {
             returnable.survivors = survivors;
             return returnable;
         }
-        int encodedCount = (int) in.getVarint(0, Integer.MAX_VALUE, "number of older returnable ids");
+        int encodedCount = in.getSmallNumber("number of older returnable ids");
         boolean large = encodedCount >= 2 * LARGE_COUNT;
         boolean hasRecentTakes = large ? encodedCount % 2 == 1 : encodedCount >= LARGE_COUNT;
         int count = large ? encodedCount / 2 - LARGE_COUNT : encodedCount % LARGE_COUNT;

@@ -106,10 +106,10 @@ final class Session {
     }
 
     static Session read(WireReader in, int level) {
-        Session session = new Session(in.getVarint(0, Long.MAX_VALUE, "epoch"));
-        session.lastSerial = in.getVarint(0, Long.MAX_VALUE, "last serial");
+        Session session = new Session(in.getNumber("epoch"));
+        session.lastSerial = in.getNumber("last serial");
         if (session.lastSerial == 0 && level >= CommandCodec.LEVEL_11) {
-            session.closedAt = in.getVarint(0, Long.MAX_VALUE, "index of the removal");
+            session.closedAt = in.getNumber("index of the removal");
         }
         int maxCount = (int) Math.min(MAX_CACHED_RESULTS, session.lastSerial);
         int count = in.getCount(Math.min(1, maxCount), maxCount, 2, "number of cached results");

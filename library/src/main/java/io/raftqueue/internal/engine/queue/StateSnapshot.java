@@ -96,8 +96,7 @@ final class StateSnapshot {
 
     static QueueState read(WireReader in, IntFunction<Rules> byLevel) {
         Head head = readHead(in);
-        long droppedEpoch =
-                head.version() < CommandCodec.LEVEL_11 ? -1 : in.getVarint(0, Long.MAX_VALUE, "dropped epoch") - 1;
+        long droppedEpoch = head.version() < CommandCodec.LEVEL_11 ? -1 : in.getNumber("dropped epoch") - 1;
         Queues queues = Queues.read(in, head.version(), byLevel);
         in.end();
         return new QueueState(
@@ -120,10 +119,10 @@ final class StateSnapshot {
         if (version < CommandCodec.LEVEL_1 || version == 4 || version > CommandCodec.LEVEL) {
             throw in.malformed("version " + version + " is not read by this release");
         }
-        long appliedIndex = in.getVarint(0, Long.MAX_VALUE, "index");
-        long time = in.getVarint(0, Long.MAX_VALUE, "time");
+        long appliedIndex = in.getNumber("index");
+        long time = in.getNumber("time");
         long wallClockOffset = version < CommandCodec.LEVEL_6 ? 0 : in.getVarint(0, time, "wall clock offset");
-        SortedSet<UUID> members = readMembers(in);
+        SortedSet<UUID> members = readMembers(in, "number of members");
         return new Head(version, appliedIndex, time, wallClockOffset, members, readSessions(in, version));
     }
 
@@ -142,9 +141,9 @@ final class StateSnapshot {
         state.queues().write(image);
     }
 
-    private static SortedSet<UUID> readMembers(WireReader in) {
+    static SortedSet<UUID> readMembers(WireReader in, String countName) {
         SortedSet<UUID> members = new TreeSet<>();
-        int count = in.getCount(0, Integer.MAX_VALUE, 16, "number of members");
+        int count = in.getCount(0, Integer.MAX_VALUE, 16, countName);
         for (int i = 0; i < count; i++) {
             UUID member = in.getUuid();
             if (i > 0 && member.compareTo(members.last()) <= 0) {

@@ -133,7 +133,7 @@ final class TenantRules {
         if (name.equals(NO_NAME)) {
             messages = queue.tracked.size() - ofTenants;
             logBytes = queue.logBytes() - (tenants == null ? 0 : tenants.bytes.total());
-            long dead = queue.tracked.deadCount() - (tenants == null ? 0 : tenants.allDead());
+            long dead = queue.tracked.dead() - (tenants == null ? 0 : tenants.allDead());
             mostlyDead = 2 * dead > messages + queue.range().count();
         } else if (tenants != null) {
             long tenant = tenants.names.find(name);

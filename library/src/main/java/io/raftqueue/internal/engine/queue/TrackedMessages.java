@@ -159,10 +159,6 @@ final class TrackedMessages {
         return dead.logBytes();
     }
 
-    int deadCount() {
-        return dead.size();
-    }
-
     /** See {@link MessageTable#noteLogBytes}. */
     long noteLogBytes() {
         return live.noteLogBytes() + dead.noteLogBytes();

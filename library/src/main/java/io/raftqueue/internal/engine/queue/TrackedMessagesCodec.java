@@ -254,7 +254,7 @@ final class TrackedMessagesCodec {
     static TrackedMessages read(WireReader in, long queueUid, long endId, MessageBodies bodies, int level) {
         SecondaryBodies secondary = bodies.secondary;
         TrackedMessages messages = new TrackedMessages(queueUid);
-        List<UUID> holders = readHolders(in);
+        List<UUID> holders = List.copyOf(StateSnapshot.readMembers(in, "number of members with leases"));
         var used = new TreeSet<UUID>();
         boolean level7 = level >= CommandCodec.LEVEL_7;
         int lastFlag = lastFlag(level);
@@ -281,13 +281,13 @@ final class TrackedMessagesCodec {
             message.sentAtMillis = previousSentAt;
             if ((flags & DELIVERED) != 0) {
                 message.entry = in.getVarint(1, Long.MAX_VALUE, "entry of a delivery");
-                message.deliveries = (int) in.getVarint(0, Integer.MAX_VALUE, "number of deliveries");
+                message.deliveries = in.getSmallNumber("number of deliveries");
                 message.holder = holders.get((int) in.getVarint(0, holders.size() - 1L, "holder"));
                 used.add(message.holder);
             }
             if ((flags & ERROR) != 0) {
                 message.errorBody = secondary.readBody(in);
-                message.errorBytes = (int) in.getVarint(0, Integer.MAX_VALUE, "bytes of an error");
+                message.errorBytes = in.getSmallNumber("bytes of an error");
             }
             message.purged = (flags & PURGED) != 0;
             message.cancelled = (flags & CANCELLED) != 0;
@@ -357,19 +357,6 @@ final class TrackedMessagesCodec {
             return level >= CommandCodec.LEVEL_9 ? SIZES : IN_RUN;
         }
         return level >= CommandCodec.LEVEL_7 ? FIRST_DELIVERY : OWN_TIME_TO_LIVE;
-    }
-
-    private static List<UUID> readHolders(WireReader in) {
-        int count = in.getCount(0, Integer.MAX_VALUE, 16, "number of members with leases");
-        var holders = new ArrayList<UUID>(count);
-        for (int i = 0; i < count; i++) {
-            UUID holder = in.getUuid();
-            if (i > 0 && holder.compareTo(holders.get(i - 1)) <= 0) {
-                throw in.malformed("member " + holder + " out of order");
-            }
-            holders.add(holder);
-        }
-        return holders;
     }
 
     private static List<String> readConsumers(WireReader in) {

@@ -13,15 +13,7 @@ import java.util.function.Supplier;
  * Creates the exceptions for callers that got no message. They state the cause and whether a message may have been
  * removed.
  */
-final class CallerFailures {
-    private final String queue;
-    private final LocalConsumers consumers;
-
-    CallerFailures(String queue, LocalConsumers consumers) {
-        this.queue = queue;
-        this.consumers = consumers;
-    }
-
+record CallerFailures(String queue, LocalConsumers consumers) {
     /** Returns the exception for a caller whose take was in flight when the backend stopped. */
     OutcomeUnknownException unknown(Supplier<RuntimeException> end) {
         return unknown(String.valueOf(end.get().getMessage()));

@@ -129,13 +129,11 @@ class SimulatedStorage implements RaftStorage {
         return durable;
     }
 
-    @Override
-    public long snapshotIndex() {
+    long snapshotIndex() {
         return snapshot == null ? 0 : snapshot.point().index();
     }
 
-    @Override
-    public long snapshotTerm() {
+    long snapshotTerm() {
         return snapshot == null ? 0 : snapshot.point().term();
     }
 

@@ -40,12 +40,14 @@ class BackupTest {
         model.snapshot();
         byte[] backup = LogFixture.backup(model.log, ORIGIN);
         long waiting = model.waiting();
-        assertThat(check(backup)).isEqualTo(new BackupReader.Content(ORIGIN, model.applied, 4, waiting, backup.length));
+        assertThat(check(backup)).isEqualTo(new BackupReader.Content(ORIGIN, waiting, backup.length));
 
         SimulatedDisk disk = new SimulatedDisk();
         LogFixture f = openLog(disk);
         BackupReader.restore(new ByteArrayInputStream(backup), f.log);
         LogFixture again = openLog(disk.crash(n -> false));
+        assertThat(again.log.snapshotIndex()).isEqualTo(model.applied);
+        assertThat(again.log.snapshotTerm()).isEqualTo(4);
         assertThat(again.log.clock()).isEqualTo(ORIGIN.clock());
         LogQueueModel restored = new LogQueueModel(again.log);
         assertThat(LogQueueModel.encode(restored.queues)).isEqualTo(LogQueueModel.encode(model.queues));

@@ -26,8 +26,7 @@ class CatchUpTest {
     }
 
     private boolean mayVote(long now, long stored, long committed, long silence) {
-        var status =
-                new FollowerStatus(LEARNER, FollowerStatus.State.REPLICATE, stored, committed - stored, silence, 0);
+        var status = new FollowerStatus(LEARNER, stored, committed - stored, silence);
         return catchUp.advance(status, committed, at(now));
     }
 
