@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import javax.management.ObjectName;
+import org.jgroups.JChannel;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -80,7 +81,9 @@ class RaftNodeBuilderTest {
                 Map.entry("maxHeapBytes|33554432", b -> b.maxHeapBytes(32 << 20)),
                 Map.entry("diskWatermarkBytes|7", b -> b.diskWatermarkBytes(7)),
                 Map.entry("transport|direct", b -> b.transport(Transport.DIRECT)),
+                Map.entry("transport|jgroups", b -> b.engine(Engine.JGROUPS_RAFT)),
                 Map.entry("the JGroups stack|", b -> b.jgroupsStack("stack.xml")),
+                Map.entry("the JGroups stack|Given", b -> b.jgroupsChannel(new JChannel(false))),
                 Map.entry("jgroupsGroup|shop", b -> b.jgroupsGroup("shop")),
                 Map.entry("fsync|false", b -> b.fsync(false)),
                 Map.entry("tls|Tls.pem(certificates)", b -> b.tls(Tls.pem(Path.of("certificates")))));

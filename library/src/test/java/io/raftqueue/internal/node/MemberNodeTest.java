@@ -7,8 +7,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.raftqueue.Deliveries;
+import io.raftqueue.Delivery;
 import io.raftqueue.MemberStatus;
 import io.raftqueue.MembershipException;
+import io.raftqueue.MessageTooLargeException;
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.NodeFailedException;
 import io.raftqueue.NodeFigure;
@@ -16,15 +19,20 @@ import io.raftqueue.NodeListener;
 import io.raftqueue.NodeOptions;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.OutcomeUnknownException;
+import io.raftqueue.OverloadedException;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.Role;
+import io.raftqueue.SendOptions;
+import io.raftqueue.Settlement;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.internal.base.heap.ConnectionUsage;
 import io.raftqueue.internal.base.heap.HeapBudget;
 import io.raftqueue.internal.base.time.ManualClock;
+import io.raftqueue.internal.engine.replica.LoggedLines;
 import io.raftqueue.internal.member.MemberNode;
 import io.raftqueue.internal.model.backend.WorkerActivity;
+import io.raftqueue.internal.model.command.AckWithResults;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.CommandCodec;
 import io.raftqueue.internal.model.command.QueueUsage;
@@ -40,6 +48,7 @@ import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.net.URI;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -50,6 +59,8 @@ import javax.management.ObjectName;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** What a member passes to its replica, and what it makes of the replica's reports. */
 @Timeout(60)
@@ -335,6 +346,80 @@ class MemberNodeTest {
                             .doesNotContain("There are two"))
                     .anySatisfy(name -> assertThat((String) server.getAttribute(name, "ActiveProblems"))
                             .contains("There are two. Stop one."));
+        }
+    }
+
+    @Test
+    void largeBatchesAreLimitedByTheHeapOfTheReplica() {
+        SendOptions large = SendOptions.none().header("padding", "x".repeat(50_000));
+        assertThatThrownBy(() -> queue.sendAll(Collections.nCopies(200, ""), payload -> large))
+                .isInstanceOf(MessageTooLargeException.class)
+                .hasMessageContaining("a node with a heap of 64 MiB");
+        List<String> batch = Collections.nCopies(100, "");
+        replica.hold();
+        var first = queue.sendAllAsync(batch, payload -> large);
+
+        assertFails(queue.sendAllAsync(batch, payload -> large), OverloadedException.class, "other large batches");
+
+        replica.release();
+        assertThat(first.join()).hasSize(100);
+        assertThat(queue.sendAllAsync(batch, payload -> large).join()).hasSize(100);
+    }
+
+    @Test
+    void closingReturnsTheHeapOfAFetchInFlight() {
+        long free = heap.free();
+        queue.send("a");
+        replica.holdResponses();
+        var unused = queue.pollAsync(HOUR);
+        await().until(() -> replica.heldResponses() == 1);
+        assertThat(heap.free()).isLessThan(free);
+
+        node.crash();
+
+        assertThat(heap.free()).isEqualTo(free);
+    }
+
+    /** A worker paces its other acks, which would delay whatever waits for these. */
+    @ParameterizedTest
+    @CsvSource({", , false", ", g, true", "maxMessages, , true", "maxBytes, , true", "maxLeased, , true"})
+    void ackIsUrgentInAGroupOrABoundedQueue(String setting, String group, boolean urgent) throws Exception {
+        if (setting != null) {
+            queue.changeSettings(Map.of(setting, "100"));
+        }
+        queue.send("a", group == null ? SendOptions.none() : SendOptions.none().group(group));
+
+        assertThat(((LeasedMessage<?>) queue.lease()).isAckUrgent()).isEqualTo(urgent);
+    }
+
+    @Test
+    void sendWithAnAckHasNoKeyAndAResultThatIsDiscardedIsLogged() throws Exception {
+        queue.send("job");
+        Delivery<String> job = queue.lease();
+        assertThatThrownBy(() -> job.ack(
+                        sends -> sends.send(queue, "next", SendOptions.none().key("k"))))
+                .hasMessageContaining("has no key");
+        job.setResult("done");
+
+        try (var lines = new LoggedLines(AckResults.class)) {
+            job.ack();
+            assertThat(lines.messages()).singleElement().asString().contains("queue orders discards the results");
+        }
+    }
+
+    @Test
+    void ackOfABatchInSeveralCommandsNamesItsStaleDeliveries() throws Exception {
+        try (var large = SingleNodeFixture.forLargeMessages()) {
+            large.queue().changeSettings(Map.of("keepOutcomes", "1h", "lease", "1h"));
+            large.queue().sendAll(List.of("a", "b", "c"));
+            Deliveries<String> batch = large.queue().lease(3, Duration.ZERO);
+            batch.forEach(job -> job.setResult("x".repeat(AckWithResults.PREFERRED_BYTES)));
+            large.queue()
+                    .settleAsync(List.of(batch.all().get(2).receipt()), Settlement.release())
+                    .join();
+            assertThat(large.queue().lease().payload()).isEqualTo("c");
+
+            assertThat(batch.ackAll()).map(Delivery::payload).containsExactly("c");
         }
     }
 }

@@ -17,6 +17,7 @@ import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.base.time.ManualClock;
+import io.raftqueue.internal.engine.replica.LoggedLines;
 import io.raftqueue.internal.member.MemberNode;
 import io.raftqueue.internal.model.command.DeliveryCommand;
 import java.time.Duration;
@@ -403,5 +404,19 @@ class WorkerTimingTest {
 
         await().until(returned::isDone);
         assertThat(replica.putBacks).hasValue(1);
+    }
+
+    @Test
+    void leaseThatIsLostWhileItsHandlerRunsIsLogged() {
+        queue.configure(settings -> settings.lease(ofSeconds(2)));
+        startHandler(WorkerOptions.of(1));
+        node.deleteQueue("orders").join();
+
+        try (var lines = new LoggedLines(Leases.class)) {
+            await().until(() -> {
+                clock.advance(ofMillis(500));
+                return lines.messages().stream().anyMatch(line -> line.contains("expired while it was being handled"));
+            });
+        }
     }
 }

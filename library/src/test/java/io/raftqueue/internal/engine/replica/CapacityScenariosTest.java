@@ -25,6 +25,7 @@ import io.raftqueue.internal.engine.consensus.Entry;
 import io.raftqueue.internal.engine.net.PeerMessage;
 import io.raftqueue.internal.engine.queue.QueueState;
 import io.raftqueue.internal.engine.replica.call.ClientSession;
+import io.raftqueue.internal.engine.replica.capacity.DiskCapacity;
 import io.raftqueue.internal.engine.replica.capacity.Growth;
 import io.raftqueue.internal.engine.replica.capacity.HeapCapacity;
 import io.raftqueue.internal.model.command.AckWithResults;
@@ -51,6 +52,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -743,5 +745,22 @@ class CapacityScenariosTest {
                 call, new CoreStatusSource(core).view(member.now()).disks());
         member.dirty = true;
         return call.caller;
+    }
+
+    /** The message that it removes frees no space until its segment is deleted. */
+    @Test
+    void ackThatSendsTakesSpaceBeforeTheNextMeasurement() {
+        apply(new Command.Send("source", body(1_000)));
+        var leased = (Result.Leased) apply(new DeliveryCommand.Lease("source", 1, 0, 600_000, 7));
+        DiskCapacity disk = scenario.leader().core.capacity.disk;
+        UUID follower = scenario.followers().get(0).incarnation();
+        scenario.network = (to, message) -> !(message instanceof PeerMessage.MemberReport);
+        disk.onSpace(follower, 10_000);
+
+        var sends = List.of(new SendingCommand.TargetedSend("other", body(1_000)));
+        apply(new SendingCommand.AckAndSend(
+                "source", leased.queueUid(), deliveries(leased).get(0), sends));
+
+        assertThat(disk.spaceOf(follower)).isLessThan(9_000);
     }
 }

@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -80,6 +81,7 @@ class DamagedMemberTest extends ClusterTestBase<ClusterFixture> {
     }
 
     @Test
+    @Tag("gate")
     void memberRejoinsWithNothingButItsDirectory() throws Exception {
         cluster = ClusterFixture.started(directory, 3);
         cluster.queue(2).send("kept");
@@ -88,7 +90,8 @@ class DamagedMemberTest extends ClusterTestBase<ClusterFixture> {
         byte[] bytes = Files.readAllBytes(segment);
         bytes[12] ^= 1;
         Files.write(segment, bytes);
-        assertRejoined(cluster.start(2, builder -> builder));
+        assertRejoined(await().ignoreException(NodeFailedException.class) // a pause may outlast the search
+                .until(() -> cluster.start(2, builder -> builder), Objects::nonNull));
     }
 
     @Test

@@ -21,7 +21,9 @@ import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
 import io.raftqueue.internal.engine.net.PeerMessage;
 import io.raftqueue.internal.engine.net.PeerMessage.HelloResponse;
 import io.raftqueue.internal.engine.replica.status.PublishedStatus;
+import io.raftqueue.internal.model.command.ReplicatedQueueStats;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Function;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -251,7 +253,43 @@ class ReadinessTest {
         assertThat(figure.apply(NodeFigure.BACKLOG_DISK_BYTES)).isBetween(4_000.0, 8_000.0);
         assertThat(figure.apply(NodeFigure.STATE_HEAP_BYTES)).isBetween(1.0, 1e7);
         assertThat(figure.apply(NodeFigure.STATE_HEAP_LIMIT_BYTES)).isEqualTo(leader.heapBytes / 2.0);
+        assertThat(figure.apply(NodeFigure.QUEUES)).isOne();
+        assertThat(figure.apply(NodeFigure.QUEUES_LIMIT)).isEqualTo(ReplicatedQueueStats.MAX_QUEUES);
         assertThat(status.latencies().get("commit").count()).isPositive();
         assertThat(status.latencies().get("fsync").count()).isPositive();
+    }
+
+    @Test
+    void newLeaderIsNotReadyUntilAMajorityConfirmsIt() {
+        ReplicaCore core = voter();
+        node.advance(core, 5_000);
+        node.receiveFromLeader(core, new PreVoteResponse(1, 2, true));
+        node.receiveFromLeader(core, new VoteResponse(2, true));
+
+        assertThat(node.status(core).notReady()).containsExactly("leader, but no majority has confirmed it yet");
+    }
+
+    @Test
+    void leaderOfANewClusterIsNotReadyInItsFirstSecond() {
+        ReplicaCore core = node.start(new Begin.Bootstrap());
+        node.advance(core, 500);
+
+        assertThat(node.status(core).notReady().toString()).contains("leader of a new cluster");
+    }
+
+    @Test
+    void eachLatencyFigureIsAQuantileOfItsOwnHistogram() {
+        ReplicaCore core = node.start(new Begin.AwaitJoin());
+        for (long millis = 10; millis <= 1_000; millis += 10) {
+            core.commitLatency.record(10 * millis * IsolatedCore.MILLI, node.now);
+            core.sync.latency.record(millis * IsolatedCore.MILLI, node.now);
+        }
+
+        Map<String, Double> figures = node.status(core).figures();
+
+        assertThat(figures.get(NodeFigure.COMMIT_P50_MILLIS.key())).isBetween(5_000.0, 6_000.0);
+        assertThat(figures.get(NodeFigure.COMMIT_P99_MILLIS.key())).isBetween(9_900.0, 12_000.0);
+        assertThat(figures.get(NodeFigure.FSYNC_P50_MILLIS.key())).isBetween(500.0, 600.0);
+        assertThat(figures.get(NodeFigure.FSYNC_P99_MILLIS.key())).isBetween(990.0, 1_200.0);
     }
 }

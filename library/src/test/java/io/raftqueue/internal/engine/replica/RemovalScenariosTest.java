@@ -363,4 +363,18 @@ class RemovalScenariosTest {
     private static boolean isAppend(PeerMessage message) {
         return message instanceof PeerMessage.Consensus c && c.envelope().message() instanceof AppendRequest;
     }
+
+    /** Otherwise it would carry them out when it is elected again, long after their callers have given up. */
+    @Test
+    void formerLeaderDropsItsPendingChanges() {
+        SimulatedMember next = scenario.followers().get(0);
+        scenario.advance(2);
+        var join = next.requestChange(Admin.Kind.JOIN, "absent", "nowhere:3001", 10_000_000_000L);
+        scenario.within(1, leader.core.membership::isChanging);
+
+        scenario.elect(next);
+        scenario.within(10, join::isDone);
+
+        assertThat(leader.core.membership.isChanging()).isFalse();
+    }
 }

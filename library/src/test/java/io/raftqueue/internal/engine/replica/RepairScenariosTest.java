@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftqueue.OverloadedException;
+import io.raftqueue.internal.base.time.Clock;
 import io.raftqueue.internal.base.wire.MalformedBytesException;
 import io.raftqueue.internal.engine.consensus.RaftMessage.ReadResponse;
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk.Fault;
@@ -18,6 +19,7 @@ import io.raftqueue.internal.model.command.DeliveryCommand;
 import io.raftqueue.internal.model.command.MessageBody;
 import io.raftqueue.internal.model.command.MessageCodec;
 import io.raftqueue.internal.model.command.Result;
+import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
@@ -26,6 +28,8 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Whole members find damage, and repair it from each other. */
 @Tag("deterministic")
@@ -246,6 +250,7 @@ class RepairScenariosTest {
         scenario.advance(1);
         follower.core.log.discardBodies();
         assertThat(follower.core.log.damage().status().bodies()).isPositive();
+        assertThat(follower.status().notReady().toString()).contains("has deleted its messages to make room");
         assertHeals(follower);
     }
 
@@ -321,5 +326,27 @@ class RepairScenariosTest {
             assertHeals(follower);
             noMemberHasStopped();
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, could not retain its messages", "false, is repairing its files"})
+    void aBackupThatLacksBodiesFails(boolean discarded, String reason) {
+        startFilled(3);
+        scenario.within(5, follower.core.snapshots.take()::isDone);
+        var out = new OutputStream() {
+            @Override
+            public void write(int unused) {
+                if (!isDamaged(follower) && discarded) {
+                    follower.core.log.discardBodies();
+                }
+            }
+        };
+        if (!discarded) {
+            flip(follower, 1);
+        }
+
+        assertThatThrownBy(() -> new ReplicaFacade(follower.core).backup(out, Clock.SYSTEM, () -> null))
+                .isInstanceOf(OverloadedException.class)
+                .hasMessageContaining(reason);
     }
 }

@@ -5,6 +5,7 @@ import static io.raftqueue.internal.engine.replica.Bodies.zeros;
 import static io.raftqueue.internal.engine.replica.Failures.failureOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.NodeFigure;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.internal.engine.consensus.RaftMessage;
 import io.raftqueue.internal.engine.net.PeerMessage;
@@ -15,6 +16,7 @@ import io.raftqueue.internal.model.command.MessageCodec;
 import io.raftqueue.internal.model.command.Result;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
@@ -305,5 +307,17 @@ class TransferScenariosTest {
             return !both.contains(to) || !ofTransfer || scenario.nodes.random.nextInt(3) > 0;
         };
         assertCaughtUp();
+    }
+
+    @Test
+    void figuresShowATransferInProgress() {
+        fallBehind();
+        scenario.network = (to, message) -> !(message instanceof SnapshotChunk chunk && chunk.offset() > BIG);
+        lagging.start();
+        scenario.advance(5);
+
+        Map<String, Double> figures = leader.status().figures();
+        assertThat(figures).containsEntry(NodeFigure.TRANSFERS.key(), 1.0);
+        assertThat(figures.get(NodeFigure.TRANSFER_BYTES.key())).isGreaterThan(BIG);
     }
 }

@@ -24,6 +24,7 @@ import io.raftqueue.internal.model.command.Rewritten;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -168,5 +169,12 @@ class HandleBatchesTest {
                 .hasCauseInstanceOf(OutcomeUnknownException.class);
         assertThatThrownBy(HandleBatch.combineResults(List.of(rejected, unknown, rejected))::join)
                 .hasCauseInstanceOf(OutcomeUnknownException.class);
+    }
+
+    @Test
+    void oversizedBatchIsRejected() {
+        var sends = new Command.SendAll(QUEUE, Collections.nCopies(17, body("b".repeat(1_000_000))));
+
+        assertThatThrownBy(set(new UUID(7, 7), 1, 1, sends)::join).hasMessageContaining("message 17 for queue");
     }
 }

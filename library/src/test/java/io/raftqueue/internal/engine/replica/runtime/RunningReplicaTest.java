@@ -24,6 +24,7 @@ import io.raftqueue.TestNodes;
 import io.raftqueue.internal.base.heap.HeapBudget;
 import io.raftqueue.internal.base.time.Clock;
 import io.raftqueue.internal.engine.consensus.ConsensusOptions;
+import io.raftqueue.internal.engine.log.ClockCheckpoint;
 import io.raftqueue.internal.engine.replica.CoreProbe;
 import io.raftqueue.internal.engine.replica.LoggedLines;
 import io.raftqueue.internal.engine.replica.offline.BackupRestore;
@@ -37,6 +38,8 @@ import io.raftqueue.internal.model.command.SendingCommand;
 import io.raftqueue.internal.node.TestTransport;
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.TestFiles;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -44,6 +47,7 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -310,6 +314,56 @@ class RunningReplicaTest {
             assertThat(status.ready()).as("receives still work").isTrue();
             assertThat(status.sendsRefused()).isEqualTo("nearly full disks: node01");
             assertThat(status.figures()).containsEntry(NodeFigure.SENDS_REFUSED.key(), 1.0);
+            assertThat(status.stats()).containsEntry("disks_nearly_full", "node01");
+            assertThat(status.figures().get(NodeFigure.DISK_FREE_BYTES.key()))
+                    .isPositive()
+                    .isLessThan(status.figures().get(NodeFigure.DISK_WATERMARK_BYTES.key()));
+        }
+    }
+
+    @Test
+    void closingAndBackingUpKeepTheLatestClockCheckpoint(@TempDir Path restored) throws Exception {
+        var backup = new ByteArrayOutputStream();
+        RunningReplica first = start(new Begin.Standalone());
+        try (first) {
+            submit(first, new Command.Send("q", body("job"))).join();
+            ClockCheckpoint written = await().until(() -> CoreProbe.clockNote(first.core), Objects::nonNull);
+            await().until(() -> {
+                submit(first, new Command.Purge("q")).join();
+                return CoreProbe.clockNote(first.core).time() > written.time();
+            });
+            first.snapshot().join();
+            first.backup(backup);
+        }
+
+        try (var second = start(new Begin.Standalone())) {
+            assertThat(second.stack.log.clock()).isEqualTo(CoreProbe.clockNote(first.core));
+        }
+        var bytes = new ByteArrayInputStream(backup.toByteArray());
+        assertThatThrownBy(() -> BackupRestore.restore(bytes, directory)).hasMessageContaining("is not empty");
+        assertThat(BackupRestore.restore(bytes, restored).origin().clock()).isNotNull();
+    }
+
+    @Test
+    @Tag("gate")
+    void onlyAForcedRemovalGivesUpTheLiveMajority() {
+        try (var cluster = new ReplicasFixture(directory, 3)) {
+            cluster.awaitContact();
+            int dead = cluster.follower();
+            cluster.kill(dead);
+            int alive = cluster.follower();
+            RunningReplica other = cluster.replica(6 - dead - alive);
+            await().until(() -> other.status().members().stream()
+                    .anyMatch(member -> member.id().equals(ReplicasFixture.id(dead))
+                            && member.lastContact().toSeconds() >= 1));
+            String id = ReplicasFixture.id(alive);
+
+            assertThatThrownBy(other.remove(id, false, deadlineIn(Duration.ofMinutes(1)))::join)
+                    .hasMessageContaining("bring members back first");
+
+            var unused = other.remove(id, true, deadlineIn(Duration.ofMinutes(1)));
+            await().until(() -> other.status().members().size() == 2);
+            cluster.killAll();
         }
     }
 }
