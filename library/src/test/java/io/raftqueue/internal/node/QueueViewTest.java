@@ -261,4 +261,19 @@ class QueueViewTest extends AccessModesTestBase {
         queue.close();
         assertThatThrownBy(() -> view.offer("a", 0, TimeUnit.SECONDS)).isInstanceOf(ClosedException.class);
     }
+
+    /** The exception would claim that nothing was removed. */
+    @Test
+    void drainThatIsRefusedHalfwayReturnsItsCount() {
+        view.add("a");
+        List<String> drained = new ArrayList<>() {
+            @Override
+            public boolean add(String message) {
+                queue.close();
+                return super.add(message);
+            }
+        };
+
+        assertThat(view.drainTo(drained, 2)).isOne();
+    }
 }

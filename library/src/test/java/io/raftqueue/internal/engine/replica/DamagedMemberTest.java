@@ -53,10 +53,12 @@ class DamagedMemberTest extends ClusterTestBase<ClusterFixture> {
     /** The node knows no other address, so it must learn one from the members that contact it. */
     @ParameterizedTest
     @EnumSource
+    @Tag("gate")
     void memberRejoinsThoughItsSettingsWouldBootstrap(Transport transport) throws Exception {
         cluster = new ClusterFixture(directory, 3).on(transport).startAll();
         stopAndDamage(2);
-        assertRejoined(cluster.startAt(2, builder -> builder.bootstrap()));
+        assertRejoined(await().ignoreException(NodeFailedException.class) // a pause may outlast the search
+                .until(() -> cluster.startAt(2, builder -> builder.bootstrap()), Objects::nonNull));
     }
 
     @ParameterizedTest
@@ -81,7 +83,6 @@ class DamagedMemberTest extends ClusterTestBase<ClusterFixture> {
     }
 
     @Test
-    @Tag("gate")
     void memberRejoinsWithNothingButItsDirectory() throws Exception {
         cluster = ClusterFixture.started(directory, 3);
         cluster.queue(2).send("kept");
@@ -90,8 +91,7 @@ class DamagedMemberTest extends ClusterTestBase<ClusterFixture> {
         byte[] bytes = Files.readAllBytes(segment);
         bytes[12] ^= 1;
         Files.write(segment, bytes);
-        assertRejoined(await().ignoreException(NodeFailedException.class) // a pause may outlast the search
-                .until(() -> cluster.start(2, builder -> builder), Objects::nonNull));
+        assertRejoined(cluster.start(2, builder -> builder));
     }
 
     @Test
