@@ -117,7 +117,7 @@ final class CapacityRun {
             Ballast.add(shape.get(Setup.BALLAST), cluster, heap);
             withEmptyQueues = heap.measure();
         }
-        neighbors.setRoomOfOtherQueues(withEmptyQueues.get(cluster.last()).room() / targets.size());
+        neighbors.setRoomOfOtherQueues(withEmptyQueues.get(cluster.last()).room(shape) / targets.size());
     }
 
     /** Messages and connections are compared separately, or a generous account of one could hide the other. */

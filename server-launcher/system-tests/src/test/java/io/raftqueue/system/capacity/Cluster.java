@@ -97,10 +97,14 @@ final class Cluster implements AutoCloseable {
                 .until(() -> wire.call("GET /stats"), stats -> ClusterStats.votersIn(stats) == servers.size());
     }
 
-    /** Kills all nodes and starts them again. Of several, the last has lost its disk. */
+    /**
+     * Kills all nodes and starts them again. Of several, the last has lost its disk, unless the cluster has warned that
+     * the copies for a topic's subscribers would not fit on it.
+     */
     void crashAndRestart() throws IOException {
+        boolean wipes = servers.size() > 1 && !wire.call("GET /overview").contains("backlog-exceeds-disk");
         servers.forEach(Server::close);
-        if (servers.size() > 1) {
+        if (wipes) {
             last().wipe();
         }
         start();

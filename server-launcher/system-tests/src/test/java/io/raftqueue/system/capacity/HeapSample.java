@@ -24,8 +24,9 @@ record HeapSample(Map<String, Long> figures) {
     }
 
     /** Returns by how much the queues may still grow together. */
-    long room() {
-        return new MemoryLimits(figures.get("max")).stateWithReserve() - heapToProvide() / 2;
+    long room(Shape shape) {
+        long heap = shape.has(Setup.MAX_HEAP_MB) ? (long) shape.get(Setup.MAX_HEAP_MB) << 20 : figures.get("max");
+        return new MemoryLimits(heap).stateWithReserve() - heapToProvide() / 2;
     }
 
     /** Describes the growth since an earlier sample, with the classes that have grown most. */
