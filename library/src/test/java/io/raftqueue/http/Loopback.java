@@ -17,6 +17,10 @@ public final class Loopback {
         return HttpAdapter.builder(node).address("localhost:0").access(access).start();
     }
 
+    public static RaftQueueClient connect(String... addresses) {
+        return RaftQueueClient.builder().to(addresses).open();
+    }
+
     public static RaftQueueClient connect(HttpAdapter server, String token) {
         return RaftQueueClient.builder().to(server.address()).token(token).open();
     }

@@ -62,4 +62,13 @@ public final class TestFiles {
             Files.delete(files.get(i));
         }
     }
+
+    /** Returns the length without the zeros at the end. */
+    public static int usedBytes(byte[] bytes) {
+        int used = bytes.length;
+        while (used > 0 && bytes[used - 1] == 0) {
+            used--;
+        }
+        return used;
+    }
 }

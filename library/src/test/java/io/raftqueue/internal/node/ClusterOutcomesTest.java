@@ -14,6 +14,7 @@ import io.raftqueue.RaftQueueClient;
 import io.raftqueue.RedriveOptions;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.http.Loopback;
 import io.raftqueue.internal.engine.jgroups.raft.HostNode;
 import io.raftqueue.internal.engine.queue.QueueState;
 import io.raftqueue.internal.model.spi.InternalNode;

@@ -6,6 +6,7 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.Subscription;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.http.Loopback;
 import io.raftqueue.internal.engine.replica.LoggedLines;
 import io.raftqueue.internal.model.protocol.ClientRequest;
 import java.util.Map;

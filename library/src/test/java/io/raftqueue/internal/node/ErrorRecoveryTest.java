@@ -13,6 +13,7 @@ import io.raftqueue.RaftQueueException;
 import io.raftqueue.Worker;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.http.Loopback;
 import io.raftqueue.internal.base.time.Clock;
 import io.raftqueue.simulation.Proxies;
 import java.time.Duration;

@@ -9,6 +9,7 @@ import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.http.Loopback;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.concurrent.CompletableFuture;

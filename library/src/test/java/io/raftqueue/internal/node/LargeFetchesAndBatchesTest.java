@@ -8,6 +8,7 @@ import io.raftqueue.RaftQueueClient;
 import io.raftqueue.SendOptions;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.http.Loopback;
 import io.raftqueue.simulation.ChildJvm;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -8,6 +8,7 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.http.Loopback;
 import io.raftqueue.internal.engine.clients.ClientService;
 import io.raftqueue.internal.model.spi.InternalNode;
 import io.raftqueue.simulation.ChildJvm;

@@ -7,6 +7,7 @@ import io.raftqueue.ClosedException;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.RaftNode;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.http.Loopback;
 import io.raftqueue.internal.base.heap.HeapBudget;
 import io.raftqueue.internal.model.backend.CallFuture;
 import io.raftqueue.internal.model.backend.OpenCall;

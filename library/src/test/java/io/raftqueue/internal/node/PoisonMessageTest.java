@@ -12,6 +12,7 @@ import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.http.Loopback;
 import io.raftqueue.simulation.ChildJvm;
 import io.raftqueue.testing.TestCluster;
 import java.io.IOException;

@@ -11,6 +11,7 @@ import io.raftqueue.QueueProvider;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.Subscription;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.http.Loopback;
 import io.raftqueue.internal.engine.log.LogInspector;
 import io.raftqueue.internal.model.spi.RepairFigures;
 import io.raftqueue.simulation.TestFiles;

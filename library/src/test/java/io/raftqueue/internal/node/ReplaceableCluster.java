@@ -4,6 +4,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.http.Loopback;
 import io.raftqueue.internal.base.time.Clock;
 import io.raftqueue.internal.member.MemberNode;
 import io.raftqueue.internal.model.protocol.ClientRequest;

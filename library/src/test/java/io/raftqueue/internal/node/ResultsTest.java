@@ -10,6 +10,7 @@ import io.raftqueue.RaftQueueClient;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.http.Loopback;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;

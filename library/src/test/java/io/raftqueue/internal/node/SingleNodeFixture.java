@@ -8,6 +8,7 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.http.Loopback;
 import io.raftqueue.internal.base.time.Clock;
 import io.raftqueue.internal.client.http.ServerAddresses;
 import io.raftqueue.internal.member.MemberNode;

@@ -10,6 +10,7 @@ import io.raftqueue.internal.engine.consensus.InternalEntryCodec;
 import io.raftqueue.internal.engine.consensus.Member;
 import io.raftqueue.internal.engine.log.disk.DryRunDirectory;
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
+import io.raftqueue.simulation.TestFiles;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -137,7 +138,7 @@ class BodyRepairTest {
     void aFlippedBitAnywhereIsFoundAndRepairedWhileRunningOrAfterAStart(String prefix, String suffix) {
         Node peer = filled(BodyRepairTest::mixed);
         String file = peer.first(prefix, suffix);
-        int used = usedBytes(peer.disk.bytes(file));
+        int used = TestFiles.usedBytes(peer.disk.bytes(file));
         for (int at = 0; at < used; at += 1 + used / 20) {
             for (boolean restart : List.of(false, true)) {
                 var node = new Node(peer.disk.killed());
@@ -154,15 +155,6 @@ class BodyRepairTest {
         }
     }
 
-    /** Returns the length without the zeros at the end. */
-    static int usedBytes(byte[] bytes) {
-        int used = bytes.length;
-        while (used > 0 && bytes[used - 1] == 0) {
-            used--;
-        }
-        return used;
-    }
-
     @Tag("gate")
     @ParameterizedTest
     @CsvSource({"log-,.seg", "log-,.idx", "carried-,.seg"})
@@ -172,7 +164,7 @@ class BodyRepairTest {
         boolean cut = true;
         for (int operation = 1; cut; operation++) {
             var node = new Node(peer.disk.killed());
-            node.disk.flip(file, usedBytes(node.disk.bytes(file)) / 2, 4);
+            node.disk.flip(file, TestFiles.usedBytes(node.disk.bytes(file)) / 2, 4);
             node.disk.faultIn(operation, SimulatedDisk.Fault.POWER_CUT);
             try {
                 node.verify();
@@ -359,7 +351,7 @@ class BodyRepairTest {
         });
         var node = new Node(peer.disk.killed());
         String file = node.first(prefix, suffix);
-        node.disk.flip(file, usedBytes(node.disk.bytes(file)) - 100, 1);
+        node.disk.flip(file, TestFiles.usedBytes(node.disk.bytes(file)) - 100, 1);
 
         LogDamage.Status damage = node.verify();
         assertThat(node.log.damage().isSnapshotDamaged() || damage.queues().size() == 1_000)
@@ -393,7 +385,7 @@ class BodyRepairTest {
     void aSingleNodeCorrectsAFlippedBitInItsLocations(String prefix, String suffix) {
         Node node = aloneWithUncachedLocations();
         String file = node.first(prefix, suffix);
-        node.disk.flip(file, usedBytes(node.disk.bytes(file)) - 100, 1);
+        node.disk.flip(file, TestFiles.usedBytes(node.disk.bytes(file)) - 100, 1);
         node.verify();
         node.model.send(1, 1, 20);
         node.snapshot();
@@ -408,7 +400,7 @@ class BodyRepairTest {
     void widerDamageToTheLocationsInASnapshotLosesOnlyThoseOfItsBlock() {
         Node node = aloneWithUncachedLocations();
         String file = node.first("snapshot-", ".snap");
-        node.disk.flip(file, usedBytes(node.disk.bytes(file)) - 100, 0xFF);
+        node.disk.flip(file, TestFiles.usedBytes(node.disk.bytes(file)) - 100, 0xFF);
         node.verify();
         node.model.send(1, 1, 20);
         node.snapshot();

@@ -7,6 +7,7 @@ import io.raftqueue.internal.engine.consensus.Entry;
 import io.raftqueue.internal.engine.log.SnapshotFile.LiveQueue;
 import io.raftqueue.internal.engine.log.disk.DiskFile;
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
+import io.raftqueue.simulation.TestFiles;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -30,7 +31,7 @@ class GoldenBytesTest {
     }
 
     private static String used(byte[] bytes) {
-        return hex(Arrays.copyOf(bytes, BodyRepairTest.usedBytes(bytes)));
+        return hex(Arrays.copyOf(bytes, TestFiles.usedBytes(bytes)));
     }
 
     private static byte[] slot(SimulatedDisk disk, String name, int slot) {

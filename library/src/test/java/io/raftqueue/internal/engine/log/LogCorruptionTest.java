@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
+import io.raftqueue.simulation.TestFiles;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
@@ -156,7 +157,7 @@ class LogCorruptionTest {
                 .max()
                 .orElseThrow());
         byte[] bytes = corrupted.bytes(name);
-        bytes[BodyRepairTest.usedBytes(bytes) - 1] ^= 1;
+        bytes[TestFiles.usedBytes(bytes) - 1] ^= 1;
         corrupted.put(name, bytes);
         assertCorrupt(
                 corrupted,

@@ -131,7 +131,7 @@ class DamagedDirectoryIT extends ProcessFixture {
             }
             return damage + " " + file.getFileName() + " and " + other.getFileName();
         }
-        long used = usedLength(file);
+        long used = TestFiles.usedBytes(Files.readAllBytes(file));
         long at = (long) (random.nextDouble() * used);
         try (var bytes = new RandomAccessFile(file.toFile(), "rw")) {
             switch (damage) {
@@ -161,22 +161,12 @@ class DamagedDirectoryIT extends ProcessFixture {
         try (Stream<Path> all = Files.list(directory)) {
             List<Path> used = new ArrayList<>();
             for (Path file : all.sorted().toList()) {
-                if (usedLength(file) > 0 && !file.endsWith("LOCK")) {
+                if (TestFiles.usedBytes(Files.readAllBytes(file)) > 0 && !file.endsWith("LOCK")) {
                     used.add(file);
                 }
             }
             return used;
         }
-    }
-
-    /** Returns the length up to the last non-zero byte. */
-    private static long usedLength(Path file) throws IOException {
-        byte[] bytes = Files.readAllBytes(file);
-        int used = bytes.length;
-        while (used > 0 && bytes[used - 1] == 0) {
-            used--;
-        }
-        return used;
     }
 
     /**

@@ -8,10 +8,9 @@ import io.raftqueue.internal.engine.log.disk.PathFaults.Fault;
 import io.raftqueue.internal.engine.log.disk.PathFaults.Kind;
 import io.raftqueue.internal.engine.log.disk.PathFaults.Operation;
 import io.raftqueue.simulation.ChildJvm;
-import java.io.File;
+import io.raftqueue.simulation.ClassPaths;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -38,12 +37,9 @@ class DirectoryLockTest {
         return disk.getClass().getMethod(method, types).invoke(disk, (Object[]) arguments);
     }
 
+    /** Returns a class loader with its own copy of the whole class path. */
     private static URLClassLoader application() throws Exception {
-        List<URL> path = new ArrayList<>();
-        for (String entry : System.getProperty("java.class.path").split(File.pathSeparator)) {
-            path.add(Path.of(entry).toUri().toURL());
-        }
-        return new URLClassLoader(path.toArray(URL[]::new), ClassLoader.getPlatformClassLoader());
+        return ClassPaths.without("");
     }
 
     private static Process start(Path directory, String owner) throws IOException {
