@@ -2,6 +2,7 @@ package io.raftqueue.http;
 
 import static io.raftqueue.http.RawHttp.assertStatus;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.Delivery;
 import io.raftqueue.QueueStats;
@@ -24,6 +25,7 @@ import io.raftqueue.internal.model.command.StoredState;
 import io.raftqueue.internal.model.protocol.ClientRequest;
 import io.raftqueue.internal.model.protocol.CommandChecks;
 import io.raftqueue.internal.model.protocol.ProtocolResponse;
+import io.raftqueue.internal.model.spi.InternalNode;
 import io.raftqueue.simulation.Resources;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -213,5 +215,29 @@ class ClientLookupsTest {
         String request = "GET " + path + " HTTP/1.1\r\nHost: localhost\r\n\r\n";
         slowReader.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
         assertThat(slowReader.getInputStream().readNBytes(12)).asString().isEqualTo("HTTP/1.1 200");
+    }
+
+    @Test
+    void theMemoryThatIsReservedForALeaseIncludesTheProgressOfItsMessages() throws InterruptedException {
+        RaftQueue<String> jobs = node.queue("jobs", PayloadCodec.string());
+        jobs.sendAll(Collections.nCopies(10, "x"));
+        assertThat(estimate(10)).isLessThan(1_000);
+
+        for (Delivery<String> job : jobs.lease(10, Duration.ofSeconds(30))) {
+            job.progress("p".repeat(3_000));
+            job.release();
+        }
+        // The estimate uses the published stats, which may lag behind the result of the last release.
+        await().until(() -> node.queueStats("jobs").depth() == 10);
+
+        assertThat(estimate(10)).isBetween(30_000L, 42_000L);
+        assertThat(estimate(1)).isBetween(3_000L, 4_200L);
+    }
+
+    private long estimate(int messages) {
+        var lease = new DeliveryCommand.Lease("jobs", messages, 1 << 20, 0, 7);
+        return InternalNode.of(node)
+                .clientService()
+                .estimateBytes(new ClientRequest.Apply(new CommandBatch(new UUID(0, 2), 0, 1, List.of(lease)), 0, 0));
     }
 }

@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.raftqueue.ErrorCause;
 import io.raftqueue.ErrorCode;
 import io.raftqueue.InvalidRequestException;
+import io.raftqueue.QueueFullException;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
@@ -18,10 +19,13 @@ import io.raftqueue.TestNodes;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.simulation.Resources;
 import io.raftqueue.testing.TestCluster;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.ObjectInputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Base64;
 import java.util.Collections;
 import java.util.Map;
 import java.util.UUID;
@@ -44,6 +48,19 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class ErrorCausesTest {
     private static final SendOptions ACME = SendOptions.none().tenant("acme");
+
+    /** Release 0.5.0 wrote this for {@code QueueFullException.ofTenant("acme", "full")}. */
+    private static final String SERIALIZED_EXCEPTION = """
+            rO0ABXNyAB9pby5yYWZ0cXVldWUuUXVldWVGdWxsRXhjZXB0aW9uAAAAAAAAAAECAAJMAApzdWJzY3JpYmVydAASTGphdmEvbGFu
+            Zy9TdHJpbmc7TAAGdGVuYW50cQB+AAF4cgAfaW8ucmFmdHF1ZXVlLlJhZnRRdWV1ZUV4Y2VwdGlvbgAAAAAAAAABAgABTAAFcmV0
+            cnl0ACdMaW8vcmFmdHF1ZXVlL1JhZnRRdWV1ZUV4Y2VwdGlvbiRSZXRyeTt4cgAaamF2YS5sYW5nLlJ1bnRpbWVFeGNlcHRpb26e
+            XwZHCjSD5QIAAHhyABNqYXZhLmxhbmcuRXhjZXB0aW9u0P0fPho7HMQCAAB4cgATamF2YS5sYW5nLlRocm93YWJsZdXGNSc5d7jL
+            AwAETAAFY2F1c2V0ABVMamF2YS9sYW5nL1Rocm93YWJsZTtMAA1kZXRhaWxNZXNzYWdlcQB+AAFbAApzdGFja1RyYWNldAAeW0xq
+            YXZhL2xhbmcvU3RhY2tUcmFjZUVsZW1lbnQ7TAAUc3VwcHJlc3NlZEV4Y2VwdGlvbnN0ABBMamF2YS91dGlsL0xpc3Q7eHBwdAAE
+            ZnVsbHVyAB5bTGphdmEubGFuZy5TdGFja1RyYWNlRWxlbWVudDsCRio8PP0iOQIAAHhwAAAAAHNyAB9qYXZhLnV0aWwuQ29sbGVj
+            dGlvbnMkRW1wdHlMaXN0ergXtDynnt4CAAB4cHh+cgAlaW8ucmFmdHF1ZXVlLlJhZnRRdWV1ZUV4Y2VwdGlvbiRSZXRyeQAAAAAA
+            AAAAEgAAeHIADmphdmEubGFuZy5FbnVtAAAAAAAAAAASAAB4cHQAC05PVF9BUFBMSUVEcHQABGFjbWU=
+            """;
 
     @AutoClose
     private static Resources resources;
@@ -260,5 +277,17 @@ class ErrorCausesTest {
                 .contains(Stream.of(ErrorCode.values())
                         .map(code -> "`" + code.text() + "`")
                         .toList());
+    }
+
+    /** Applications pass exceptions between JVMs, which may run different releases. */
+    @Test
+    void anExceptionWithoutACodeKeepsItsTenant() throws Exception {
+        try (var in = new ObjectInputStream(
+                new ByteArrayInputStream(Base64.getMimeDecoder().decode(SERIALIZED_EXCEPTION)))) {
+            var full = (QueueFullException) in.readObject();
+
+            assertThat(full.tenant()).isEqualTo("acme");
+            assertThat(full.errorCause()).isEqualTo(ErrorCause.of(ErrorCode.OTHER));
+        }
     }
 }

@@ -46,6 +46,10 @@ class OverTlsTest {
         /** Disabled: the many handshakes are slow, and {@link Abandoned} covers this. */
         @Override
         void disconnectsBeforeResponseLoseNoMessage() {}
+
+        /** Disabled: the retries of a release do not depend on the connection. */
+        @Override
+        void failedReleasesAreRetried() {}
     }
 
     @Nested

@@ -3,15 +3,22 @@ package io.raftqueue.http;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
+import io.raftqueue.Settlement;
+import io.raftqueue.StorageFullException;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.simulation.Proxies;
 import io.raftqueue.simulation.Resources;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
@@ -31,6 +38,9 @@ class UndeliveredResponsesTest {
     /** Applied to each take of the server, on its I/O thread. */
     private volatile UnaryOperator<CompletableFuture<?>> onTake = take -> take;
 
+    /** The next releases of the server fail with these. */
+    private final Queue<RuntimeException> releaseFailures = new ConcurrentLinkedQueue<>();
+
     /** Overridden for TLS. */
     HttpAdapterBuilder serve(RaftNode served) {
         return HttpAdapter.builder(served).address("localhost:0");
@@ -38,6 +48,11 @@ class UndeliveredResponsesTest {
 
     private <V> V intercepted(Class<V> type, V real) {
         return Proxies.of(type, (proxy, method, arguments) -> {
+            if (method.getName().equals("settleAsync")
+                    && Arrays.asList(arguments).contains(Settlement.release())
+                    && !releaseFailures.isEmpty()) {
+                return CompletableFuture.failedFuture(releaseFailures.remove());
+            }
             Object result = Proxies.forward(real, method, arguments);
             if (method.getName().equals("pollAsync")) {
                 return onTake.apply((CompletableFuture<?>) result);
@@ -129,5 +144,18 @@ class UndeliveredResponsesTest {
                         .body()
                         .length)
                 .isBetween(900_000, 6_000_000);
+    }
+
+    /** Leased messages whose response was not delivered are released, even if the first attempts fail. */
+    @Test
+    void failedReleasesAreRetried() throws IOException {
+        releaseFailures.add(new StorageFullException("the disk is full"));
+        releaseFailures.add(new OutcomeUnknownException("the answer is lost"));
+        queue.sendAll(Collections.nCopies(4, "x".repeat(900_000)));
+        try (var unused = RawHttp.begin(http.address(), "POST /queues/q/lease?max=4&lease=12h")) {
+            await().until(() -> node.queueStats("q").leased() == 4);
+        }
+        await().until(() -> node.queueStats("q").depth() == 4);
+        assertThat(releaseFailures).isEmpty();
     }
 }

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The classes, tests, properties and packages that the pages name exist. */
+/** The classes, tests, properties, packages, messages and labels that the pages name exist. */
 @Tag("deterministic")
 class NamesTest {
     private static final Pattern TESTS = Pattern.compile("\\.ci/test ([A-Za-z][\\w,#]+)");
@@ -154,5 +154,35 @@ class NamesTest {
         Map<String, String> properties = matches(PROPERTIES, Page.all());
         properties.keySet().removeIf(name -> name.startsWith("com.sun.management.") || known.contains(name));
         assertThat(properties).isEmpty();
+    }
+
+    /** Returns the text of the library's main sources and resources, with adjacent string literals joined. */
+    private static String sources(String suffix) throws IOException {
+        var text = new StringBuilder();
+        for (Path file : TestFiles.below(Page.ROOT.resolve("library/src/main"), suffix)) {
+            text.append(Files.readString(file).replaceAll("\"\\s*\\+\\s*\"", ""));
+        }
+        return text.toString();
+    }
+
+    /** Operators search the manual for the text that they see, so the messages and labels that it quotes must exist. */
+    @Test
+    void everyReadinessMessageExists() throws Exception {
+        String code = sources(".java").replaceAll("(?s)/\\*\\*.*?\\*/", "");
+        List<List<String>> rows =
+                Page.of("server-launcher/docs/troubleshooting.md").tables("## A node is not ready");
+        assertThat(rows).isNotEmpty();
+        for (List<String> row : rows) {
+            assertThat(Page.code(row.get(0))).as(row.get(0)).isNotEmpty().allMatch(code::contains);
+        }
+    }
+
+    @Test
+    void everyLabelOfTheWebUiExists() throws Exception {
+        String scripts = sources(".js");
+        List<String> labels = Page.of("server-launcher/docs/web-ui.md").tables("## Actions").stream()
+                .flatMap(row -> Page.code(row.get(1)).stream())
+                .toList();
+        assertThat(labels).isNotEmpty().allMatch(label -> scripts.contains("'" + label + "'"));
     }
 }

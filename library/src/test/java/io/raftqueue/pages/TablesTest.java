@@ -6,8 +6,12 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftNodeBuilder;
+import io.raftqueue.Subscription;
+import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.internal.http.monitoring.PrometheusExporter;
 import io.raftqueue.internal.model.settings.QueueSetting;
+import io.raftqueue.internal.model.spi.InternalNode;
 import java.lang.management.ManagementFactory;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
@@ -17,6 +21,8 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.management.MBeanAttributeInfo;
 import javax.management.MBeanInfo;
@@ -26,6 +32,8 @@ import org.junit.jupiter.api.Test;
 
 /** Checks the manual's reference tables against the product. */
 class TablesTest {
+    private static final String TYPE = "# TYPE ";
+
     @Test
     void everyQueueSettingIsDocumentedWithItsDefault() throws Exception {
         List<String> page = new ArrayList<>();
@@ -135,5 +143,36 @@ class TablesTest {
                     described.put(path.getKey().replaceAll("\\{\\w+}", "{}"), methods);
                 });
         assertThat(page).isEqualTo(described);
+    }
+
+    /** The metrics page lists exactly the metrics of {@code GET /metrics}, with their types. */
+    @Test
+    void everyMetricIsDocumented() throws Exception {
+        List<String> documented = Page.of("server-launcher/docs/metrics.md")
+                .tables(
+                        "## Queues",
+                        "## Topics",
+                        "## Outcomes",
+                        "## Node and cluster",
+                        "## Replication",
+                        "## Storage",
+                        "## Shared limits",
+                        "## HTTP, TLS and process")
+                .stream()
+                .flatMap(row -> Page.code(row.get(0)).stream().map(name -> name + " " + row.get(1)))
+                .toList();
+
+        try (RaftNode node = RaftNode.temporary()) {
+            node.queue("orders", PayloadCodec.string()).send("a");
+            node.queue("events", PayloadCodec.string()).addSubscription(Subscription.of("orders"));
+            node.queue("orders", PayloadCodec.string()).changeSettings(Map.of("keepOutcomes", "1h"));
+            await().until(() -> !node.queues().isEmpty());
+            // Rendered directly, because a server reports unprepared requests only during a migration to TLS.
+            String exposed = new PrometheusExporter(InternalNode.of(node), Map.of(200, 1L), Map.of("plain", 0L))
+                    .pieces(List.of(node.queues())).stream().map(Supplier::get).collect(Collectors.joining());
+
+            assertThat(exposed.lines().filter(line -> line.startsWith(TYPE)).map(line -> line.substring(TYPE.length())))
+                    .containsExactlyInAnyOrderElementsOf(documented);
+        }
     }
 }

@@ -9,11 +9,14 @@ import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.OverloadedException;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
+import io.raftqueue.Subscription;
 import io.raftqueue.TakenMessages;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.http.Loopback;
 import io.raftqueue.internal.base.time.Clock;
+import io.raftqueue.internal.engine.replica.LoggedLines;
 import io.raftqueue.internal.model.backend.QueueBackend;
 import io.raftqueue.internal.model.command.ClientCommand;
 import io.raftqueue.internal.model.command.Command;
@@ -505,5 +508,25 @@ class ClientLanesTest extends BalancerTestBase {
         orders.send("rate limited");
 
         assertThat(arrivals.get(1) - arrivals.get(0)).isGreaterThanOrEqualTo(TimeUnit.SECONDS.toNanos(1));
+    }
+
+    /** A client caches the stats of its latest request, which a server may have executed before an earlier change. */
+    @Test
+    void aClientIsWarnedAlthoughAReadOvertakesItsChange() {
+        fixture.queue().addSubscription(Subscription.of("billing"));
+        try (RaftQueueClient fresh = Loopback.connect(balancer.address());
+                var log = new LoggedLines(EffectWarnings.class)) {
+            RaftQueue<String> topic = fresh.queue(fixture.queue().name(), PayloadCodec.string());
+            balancer.rule = (connection, request) -> {
+                if (decode(request) instanceof ClientRequest.Apply) {
+                    assertThat(topic.size()).isZero();
+                }
+                return forward(connection, request);
+            };
+
+            topic.changeSettings(Map.of("paused", "true"));
+
+            assertThat(log.drain()).singleElement().asString().contains("is a topic", "paused", "billing");
+        }
     }
 }

@@ -6,17 +6,24 @@ import static org.awaitility.Awaitility.await;
 import io.raftqueue.Delivery;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
+import io.raftqueue.SendOptions;
 import io.raftqueue.Worker;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.Loopback;
+import io.raftqueue.internal.model.command.Command;
+import io.raftqueue.internal.model.command.DeliveryCommand;
 import io.raftqueue.internal.model.protocol.ClientRequest;
+import io.raftqueue.simulation.FaultProxy;
 import io.raftqueue.simulation.StubServer;
 import io.raftqueue.simulation.Threads;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -176,5 +183,35 @@ class ClientWaitingTest extends BalancerTestBase {
             await().until(() -> handled.size() == 30);
             await().until(() -> Threads.named(prefix).size(), threads -> threads > 0 && threads <= 32);
         }
+    }
+
+    /** The worker is distant, and its groups deliver one message at a time. */
+    @Test
+    void acksAndTheNextLeaseShareARequest() throws InterruptedException {
+        var shared = new CountDownLatch(20);
+        balancer.rule = (connection, request) -> {
+            if (isAckAndLease(decode(request))) {
+                shared.countDown();
+            }
+            return forward(connection, request);
+        };
+        try (FaultProxy link = new FaultProxy(balancer.address()).delay(Duration.ofMillis(10));
+                RaftQueueClient distant = Loopback.connect(link.address())) {
+            for (int i = 0; i < 1_000; i++) {
+                fixture.queue().send("m", SendOptions.none().group("g" + i % 4));
+            }
+
+            distant.queue("orders", PayloadCodec.string()).subscribe(8, delivery -> {});
+
+            assertThat(shared.await(30, TimeUnit.SECONDS)).isTrue();
+        }
+    }
+
+    private static boolean isAckAndLease(ClientRequest request) {
+        List<Command> commands =
+                request instanceof ClientRequest.Apply apply ? apply.batch().commands() : List.of();
+        return commands.size() == 2
+                && commands.get(0) instanceof DeliveryCommand.Ack
+                && commands.get(1) instanceof DeliveryCommand.Lease;
     }
 }

@@ -6,13 +6,17 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.Deliveries;
 import io.raftqueue.Delivery;
+import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
+import io.raftqueue.RaftQueueClient;
 import io.raftqueue.SendOptions;
 import io.raftqueue.Settlement;
 import io.raftqueue.StaleDeliveryException;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.http.Loopback;
 import io.raftqueue.internal.base.time.ManualClock;
 import io.raftqueue.internal.engine.replica.LoggedLines;
 import io.raftqueue.internal.member.MemberNode;
@@ -31,6 +35,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -185,6 +190,26 @@ class PipeliningTest {
             }
 
             assertThat(logged.drain()).hasSize(lines).allMatch(line -> line.contains("RaftQueue.pipelined()"));
+        }
+    }
+
+    /** A client that has had no response yet does not know the format level, and must not take it for an old one. */
+    @Test
+    void aLeaseBehindTheFirstSendIsARun() throws Exception {
+        try (RaftNode node = RaftNode.temporary();
+                HttpAdapter http = Loopback.serve(node);
+                RaftQueueClient client = RaftQueueClient.builder()
+                        .to(http.address())
+                        .timeout(Duration.ofMinutes(1))
+                        .open()) {
+            RaftQueue<String> queue = client.queue("q", PayloadCodec.string());
+            RaftQueue<String> pipelined = queue.pipelined();
+
+            var sent = queue.sendAllAsync(
+                    List.of("a", "b", "c"), each -> SendOptions.none().group("g"));
+            Deliveries<String> run = pipelined.leaseAsync(3, Duration.ZERO).get();
+
+            assertThat(run.all()).hasSameSizeAs(sent.get());
         }
     }
 }

@@ -7,6 +7,8 @@ import static org.awaitility.Awaitility.await;
 import io.raftqueue.ClosedException;
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.QueueSettings;
+import io.raftqueue.Subscription;
+import io.raftqueue.SubscriptionStatus;
 import io.raftqueue.internal.node.SingleNodeFixture.AccessMode;
 import io.raftqueue.simulation.Threads;
 import java.util.ArrayList;
@@ -278,5 +280,32 @@ class QueueViewTest extends AccessModesTestBase {
         };
 
         assertThat(view.drainTo(drained, 2)).isOne();
+    }
+
+    /** Each rejected send would be an entry in every member's log. */
+    @Test
+    void putThatASubscriberBlocksWritesNothing() throws InterruptedException {
+        mode.assumeMember("this is a member's view of a topic");
+        queue.addSubscription(Subscription.of("billing"));
+        queue.addSubscription(Subscription.of("audit").dropWhenFull(true));
+        fixture.node.configureQueue("billing", new QueueSettings(0, 100)).join();
+        fixture.node.configureQueue("audit", new QueueSettings(1, 0)).join();
+        view.add("x".repeat(60));
+        assertThat(view.offer("y".repeat(60), 100, TimeUnit.MILLISECONDS)).isFalse();
+        assertThat(queue.subscriptions())
+                .extracting(SubscriptionStatus::refused)
+                .containsOnly(0L);
+        assertThat(view.offer("small", 1, TimeUnit.MINUTES)).isTrue();
+    }
+
+    /** The stats do not tell whether a filter will match. */
+    @Test
+    void putThatIsRefusedBacksOff() throws InterruptedException {
+        mode.assumeMember("this is a member's view of a topic");
+        queue.addSubscription(Subscription.of("billing").whereAbsent("test"));
+        fixture.node.configureQueue("billing", new QueueSettings(1, 0)).join();
+        view.add("a");
+        assertThat(view.offer("b", 500, TimeUnit.MILLISECONDS)).isFalse();
+        assertThat(queue.subscriptions().get(0).refused()).isBetween(1L, 5L);
     }
 }

@@ -180,7 +180,7 @@ public final class SingleNodeFixture implements AutoCloseable {
 
     /**
      * Waits until the delivery's lease has been extended to more than {@code time} from now. A stall may let it lapse in
-     * between, so {@code LeaseExtensionTest} checks in simulated time that extensions are punctual.
+     * between, so {@code WorkerLeasesTest} checks in simulated time that extensions are punctual.
      */
     static void awaitExtendedBeyond(Duration time, Delivery<?> delivery) {
         long target = System.nanoTime() + time.toNanos();

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.raftqueue.Delivery;
 import io.raftqueue.Message;
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.OutcomeUnknownException;
@@ -23,6 +24,8 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests which caller receives which message, and what happens to the messages of cancelled callers. */
 class WaitingCallersTest extends SingleNodeTestBase {
@@ -253,5 +256,57 @@ class WaitingCallersTest extends SingleNodeTestBase {
         assertThatThrownBy(queue::poll)
                 .satisfies(e -> assertThat(e.getSuppressed()[0].getStackTrace())
                         .anyMatch(frame -> frame.getClassName().equals(WaitingCallersTest.class.getName())));
+    }
+
+    enum Moment {
+        WAITING,
+        IN_FLIGHT,
+        COMPLETED
+    }
+
+    /** What the manual's {@code awaitLease} does when it is cancelled. */
+    private static void cancel(CompletableFuture<Delivery<String>> lease) {
+        lease.cancel(false);
+        var unused = lease.thenAcceptAsync(Delivery::release);
+    }
+
+    /**
+     * A Kotlin coroutine that is cancelled in {@code await} cancels the future, ignores whether that succeeded, and drops
+     * any result. This test does the same, at each moment of a request.
+     */
+    @ParameterizedTest
+    @EnumSource
+    void aCancelledLeaseReturnsItsMessageUncounted(Moment moment) throws Exception {
+        queue.configure(settings -> settings.lease(LONG).maxDeliveries(1));
+        if (moment == Moment.WAITING) {
+            cancel(queue.leaseAsync(LONG));
+            queue.send("order");
+        } else {
+            queue.send("order");
+            CompletableFuture<Delivery<String>> lease = inFlight(() -> queue.leaseAsync(LONG));
+            if (moment == Moment.COMPLETED) {
+                replica.release();
+                lease.join();
+                cancel(lease);
+            } else {
+                cancel(lease);
+                replica.release();
+            }
+            assertThat(lease.isCancelled()).isEqualTo(moment == Moment.IN_FLIGHT);
+        }
+        Delivery<String> next = queue.lease();
+        assertThat(next.payload()).isEqualTo("order");
+        assertThat(next.deliveryCount()).isEqualTo(1);
+    }
+
+    /** A cancel in a {@code finally} block looks like that of a coroutine, and must not repeat a processed message. */
+    @Test
+    void aCompletedPollKeepsItsMessageWhenItIsCancelled() {
+        queue.send("order");
+        CompletableFuture<String> poll = longPoll();
+        assertThat(poll.handle((message, failure) -> message).join()).isEqualTo("order");
+        assertThat(poll.cancel(false)).isFalse();
+        assertThat(poll.join()).isEqualTo("order");
+        assertThat(queue.poll()).isNull();
     }
 }

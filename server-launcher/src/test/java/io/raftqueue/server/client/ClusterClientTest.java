@@ -3,6 +3,7 @@ package io.raftqueue.server.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.raftqueue.ErrorCode;
 import io.raftqueue.internal.base.text.HostPort;
 import io.raftqueue.internal.client.http.ServerAddress;
 import io.raftqueue.simulation.FreePorts;
@@ -13,9 +14,13 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests which requests are retried, and on which server. */
 class ClusterClientTest {
@@ -136,5 +141,29 @@ class ClusterClientTest {
         assertThatThrownBy(() -> new NodeClient(Duration.ofSeconds(1)).get(stalling, "/stats"))
                 .isInstanceOfSatisfying(
                         IOException.class, e -> assertThat(NodeClient.reason(e)).isEqualTo("no response in time"));
+    }
+
+    private static ErrorCode codeOf(int status, String fields) {
+        return new NodeClient.Response(
+                        status,
+                        ("{'type':'urn:raftqueue:not-applied:any'," + fields + "}").replace('\'', '"'),
+                        Optional.empty(),
+                        false)
+                .code();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "409, another membership change is still running; nothing was changed, CHANGE_IN_PROGRESS",
+        "404, there is no queue a, NO_SUCH_QUEUE",
+        "404, nothing is served at this path, NO_SUCH_ROUTE"
+    })
+    @Tag("deterministic")
+    void theWordingCountsOnlyForAServerWithoutCodes(int status, String released, ErrorCode code) {
+        assertThat(codeOf(status, "'detail':'" + released + "'")).isEqualTo(code);
+        assertThat(codeOf(status, "'detail':'reworded','code':'" + code.text() + "'"))
+                .isEqualTo(code);
+        assertThat(codeOf(status, "'detail':'" + released + "','code':'conflict'"))
+                .isEqualTo(ErrorCode.CONFLICT);
     }
 }

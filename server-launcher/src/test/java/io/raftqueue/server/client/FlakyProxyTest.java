@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.raftqueue.Delivery;
+import io.raftqueue.Settlement;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.DeliveryCommand;
 import io.raftqueue.internal.model.command.SendingCommand;
@@ -329,5 +331,61 @@ class FlakyProxyTest extends ProxiedNodeFixture {
         assertThat(new String(command.join().getErrorStream().readAllBytes(), UTF_8))
                 .containsOnlyOnce("lines 1 to 1 may or may not be stored")
                 .doesNotContain("nothing was sent");
+    }
+
+    /** Acts as a worker that keeps running while more than 1,000 dead letters are requeued. */
+    private void rejectReady() throws InterruptedException {
+        while (queue.size() > 0) {
+            reject(500);
+        }
+    }
+
+    private void reject(int count) throws InterruptedException {
+        List<String> receipts = queue.lease(count, Duration.ZERO).all().stream()
+                .map(Delivery::receipt)
+                .toList();
+        queue.settleAsync(receipts, Settlement.reject(null)).join();
+    }
+
+    /** After an outage, a few of the many dead letters are poison messages. */
+    @Test
+    void allInitialDeadLettersAreRequeued() throws InterruptedException {
+        queue.sendAll(numbers(1_100));
+        rejectReady();
+        injectFaults(REQUEUEING, request -> {
+            String response = forward(request);
+            reject(10);
+            return response;
+        });
+
+        CommandRun requeued = run("requeue", name);
+
+        assertThat(stored().contains("1001099"))
+                .as("the newest is ready after %s", requeued)
+                .isTrue();
+    }
+
+    /** Without a bound, a worker that always fails this fast would keep the command running forever. */
+    @Test
+    void stopsWithErrorIfAllFailAgainImmediately() throws InterruptedException {
+        queue.sendAll(numbers(1_001));
+        rejectReady();
+        Fault allFail = request -> {
+            String response = forward(request);
+            rejectReady();
+            return response;
+        };
+        injectFaults(REQUEUEING, allFail, allFail, allFail, allFail);
+
+        assertThat(run("requeue", name).exitedWith(1).err())
+                .startsWith("4000 messages were requeued, but they fail again immediately");
+    }
+
+    @Test
+    void reportsProgressOnFailure() throws InterruptedException {
+        queue.sendAll(numbers(1_001));
+        rejectReady();
+        injectFaults(REQUEUEING, ProxiedNodeFixture::forward, ProxiedNodeFixture::forbid);
+        assertThat(run("requeue", name).exitedWith(1).err()).startsWith("1000 messages were requeued");
     }
 }

@@ -92,7 +92,7 @@
  *   <li>Disk usage is proportional to the waiting messages: {@code SpaceAmplificationTest}.
  *   <li>Bytes read are proportional to the messages read, in any order and with bounded memory:
  *       {@code ScatteredReadsTest}; also with thousands of queues, whose heap is small and counted: {@code WideLogTest}.
- *   <li>Data written by older releases is readable: {@code GoldenBytesTest}, {@code OlderDirectoryTest}.
+ *   <li>Data written by older releases is readable: {@code GoldenBytesTest}.
  * </ul>
  */
 @NullMarked

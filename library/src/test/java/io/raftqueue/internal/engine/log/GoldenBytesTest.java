@@ -8,12 +8,16 @@ import io.raftqueue.internal.engine.log.SnapshotFile.LiveQueue;
 import io.raftqueue.internal.engine.log.disk.DiskFile;
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
 import io.raftqueue.simulation.TestFiles;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -190,4 +194,41 @@ class GoldenBytesTest {
                     + "025e9f9177";
     private static final String FRAME =
             "020000001f000000000000004d000000000000000b000000020000000201020000000103dc0832a4";
+
+    private static SimulatedDisk olderDirectory() throws IOException {
+        SimulatedDisk disk = new SimulatedDisk();
+        try (ZipInputStream in = new ZipInputStream(
+                Objects.requireNonNull(GoldenBytesTest.class.getResourceAsStream("directory-1.zip")))) {
+            for (ZipEntry file = in.getNextEntry(); file != null; file = in.getNextEntry()) {
+                disk.put(file.getName(), in.readAllBytes());
+            }
+        }
+        return disk;
+    }
+
+    /**
+     * Opens a directory written by the first release of this format: segments, summaries, a compacted file and a snapshot.
+     */
+    @Test
+    void olderDirectoryOpensAndServesMessages() throws IOException {
+        SimulatedDisk disk = olderDirectory();
+        assertThat(disk.list()).anyMatch(name -> name.startsWith("carried-")).anyMatch(name -> name.endsWith(".idx"));
+        LogQueueModel model = LogQueueModel.open(disk);
+        assertThat(model.queues.get(1L)).containsExactly(92, 123);
+        assertThat(model.queues.get(2L)).containsExactly(2, 6);
+        assertThat(model.queues.get(3L)).containsExactly(1, 4);
+        model.checkBodies("opened");
+        for (int i = 0; i < 30; i++) {
+            model.send(1, 2, 150);
+            model.take(1, 3);
+            model.snapshot();
+            model.log.reclaim();
+        }
+        model.checkBodies("after more traffic");
+        model.log.sync();
+        model.close();
+        try (LogFixture again = LogQueueModel.openLog(disk.killed())) {
+            new LogQueueModel(again.log).checkBodies("after a restart");
+        }
+    }
 }

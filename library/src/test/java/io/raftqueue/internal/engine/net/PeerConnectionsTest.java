@@ -19,6 +19,7 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.ByteBuffer;
+import java.nio.channels.SocketChannel;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,12 +34,15 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Peer connections under stress: thread exhaustion, a blocked reader, and many non-members. */
+/** Peer connections under stress: thread exhaustion, a blocked reader, many non-members, and self-connections. */
 class PeerConnectionsTest {
     /** An address at which nothing listens. */
     private static final String NOBODY = "localhost:" + FreePorts.one();
 
     private static final long MEMBER = 77;
+
+    /** Linux assigns the even ports from 32768 to 60999 to outbound connections in sequence, so each comes up once. */
+    private static final int DIALS = 15_000;
 
     private final Map<HostPort, Long> processIds = new ConcurrentHashMap<>();
     private final AtomicInteger received = new AtomicInteger();
@@ -332,6 +336,35 @@ class PeerConnectionsTest {
             return socket.getInputStream().readAllBytes().length < 100;
         } catch (java.net.SocketException reset) {
             return true;
+        }
+    }
+
+    /**
+     * A connect to a local port without a listener occasionally gets that same port as its source, and TCP connects the
+     * socket to itself (RFC 9293, 3.5, simultaneous open). Such a connection must be closed, or a node that is starting
+     * there could not listen.
+     */
+    @Test
+    void selfConnectionIsRejected() throws IOException {
+        var unusedAddress = new InetSocketAddress(InetAddress.getLoopbackAddress(), freeEvenPort());
+        int connected = 0;
+        for (int i = 0; i < DIALS; i++) {
+            try (SocketChannel itself = PeerConnections.connect(unusedAddress, 1_000)) {
+                connected++;
+            } catch (IOException refused) {
+                // expected
+            }
+        }
+        assertThat(connected).isZero();
+    }
+
+    private static int freeEvenPort() {
+        for (int port = 40_000; ; port += 2) {
+            try (var socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
+                return socket.getLocalPort();
+            } catch (IOException inUse) {
+                assertThat(port).isLessThan(60_000);
+            }
         }
     }
 }

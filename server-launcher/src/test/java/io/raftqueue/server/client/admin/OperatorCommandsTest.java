@@ -3,11 +3,14 @@ package io.raftqueue.server.client.admin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.http.Loopback;
 import io.raftqueue.http.ServedNodeFixture;
 import io.raftqueue.internal.engine.log.BackupReader;
 import io.raftqueue.server.client.CommandRun;
 import io.raftqueue.simulation.StubServer;
 import io.raftqueue.simulation.TestFiles;
+import io.raftqueue.testing.TestCluster;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -17,13 +20,15 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code queue backup} and {@code queue members} against one node. */
+/** {@code queue backup} and {@code queue members}, mostly against one node. */
 class OperatorCommandsTest extends ServedNodeFixture {
     @TempDir
     private Path directory;
@@ -142,5 +147,23 @@ class OperatorCommandsTest extends ServedNodeFixture {
                 .contains("is the only voter")
                 .hasLineCount(1);
         assertThat(queue("members", "add", "node02", "nowhere").err()).contains("HOST:PORT=nowhere is malformed");
+    }
+
+    @Test
+    @Tag("slow")
+    void aLeaderThatAdvertisesNoHttpAddressIsNamedWithTheRemedy() throws InterruptedException {
+        try (TestCluster cluster = TestCluster.start(3)) {
+            int follower = cluster.leader() % 3 + 1;
+            try (HttpAdapter served = Loopback.serve(cluster.node(follower))) {
+                CommandRun lead = CommandRun.queue(
+                        Map.of("HOME", directory.toString()),
+                        "members",
+                        "lead",
+                        cluster.node(follower).id(),
+                        "--server=" + served.address());
+
+                assertThat(lead.err()).contains("advertises no HTTP address", "httpAddress(");
+            }
+        }
     }
 }
