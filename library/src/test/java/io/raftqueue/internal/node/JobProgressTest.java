@@ -61,7 +61,7 @@ class JobProgressTest extends SingleNodeTestBase {
         reported.acquire();
 
         try (var log = new LoggedLines("io.raftqueue.internal.node.worker.HandlingWorker")) {
-            clock.advance(Duration.ofSeconds(3));
+            clock.skip(Duration.ofSeconds(3));
             fixture.node.onTimeSkipped();
             String warning =
                     await().until(log::drain, lines -> !lines.isEmpty()).get(0);

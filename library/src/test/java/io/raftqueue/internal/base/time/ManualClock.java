@@ -41,6 +41,7 @@ public final class ManualClock implements Clock {
     private final Map<Thread, Long> waits = new ConcurrentHashMap<>();
     private long taskCount;
     private volatile long now;
+    private volatile Duration skipped = Duration.ZERO;
 
     /** Starts shortly before the overflow, to expose times that are compared without subtraction. */
     public ManualClock() {
@@ -59,7 +60,17 @@ public final class ManualClock implements Clock {
 
     @Override
     public Instant instant() {
-        return wallOrigin.plus(elapsed());
+        return wallOrigin.plus(elapsed()).plus(skipped);
+    }
+
+    @Override
+    public long skippedNanos() {
+        return skipped.toNanos();
+    }
+
+    /** Skips time as {@link SkippingClock} does: no task or timed wait becomes due. */
+    public synchronized void skip(Duration time) {
+        skipped = skipped.plus(time);
     }
 
     @Override

@@ -78,6 +78,7 @@ class SharedBodiesTest {
             var entry = new Entry(index, 1, false, index, batch);
             log.append(List.of(entry));
             replay.apply(entry);
+            assertThat(state.time()).as("the time after a replayed entry").isEqualTo(entry.time());
         }
 
         Node subscribe(String prefix, int queues) {

@@ -38,11 +38,15 @@ class LeaderDiskSpaceScenariosTest {
     @Test
     void allDisksFullServesReadsAndResumesWhenSpaceIsFreed() {
         List<SimulatedMember> all = scenario.nodes.members;
+        long term = leader.core.consensus.term();
         all.forEach(m -> m.disk.capacity(0));
         List<CompletableFuture<Result>> sends = new ArrayList<>();
         all.forEach(m -> sends.add(scenario.send(m, BIG, 60)));
         scenario.advance(20);
         assertThat(sends).noneMatch(CompletableFuture::isDone);
+        assertThat(leader.core.consensus.term())
+                .as("no follower has space to take over")
+                .isEqualTo(term);
         for (SimulatedMember m : all) {
             CompletableFuture<Void> read = m.read(10_000_000_000L);
             scenario.within(10, read::isDone);

@@ -3,6 +3,7 @@ package io.raftqueue.internal.engine.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.NodeOptions.Begin;
+import io.raftqueue.internal.base.text.ClusterId;
 import io.raftqueue.internal.engine.net.PeerMessage;
 import io.raftqueue.internal.engine.net.PeerMessage.Envelope;
 import io.raftqueue.internal.engine.net.PeerMessage.Hello;
@@ -25,11 +26,12 @@ class SplitApplicationTest {
 
     private final IsolatedCore node = new IsolatedCore();
 
+    private static List<Problem> reported(ReplicaCore core) {
+        return new CoreStatusSource(core).view(core.now()).cluster().voters().problems();
+    }
+
     private static List<String> problems(ReplicaCore core) {
-        return new CoreStatusSource(core)
-                .view(core.now()).cluster().voters().problems().stream()
-                        .map(Problem::kind)
-                        .toList();
+        return reported(core).stream().map(Problem::kind).toList();
     }
 
     private ReplicaCore join(int voters, boolean bootstrap) {
@@ -127,6 +129,9 @@ class SplitApplicationTest {
             node.advance(core, 5_100);
         }
         assertThat(problems(core)).containsExactly("two-clusters", "too-few-voters");
+        assertThat(reported(core).get(0).description())
+                .contains(": node02 is in cluster ")
+                .endsWith("but node01 at app1:3001 is in cluster " + ClusterId.shortId(OTHER));
 
         node.advance(core, 30_000);
         assertThat(problems(core)).containsExactly("too-few-voters");

@@ -148,6 +148,7 @@ class TooLittleHeapTest {
 
     /** Without a collection, the incomplete state cannot be measured after it was dropped. */
     @Test
+    @Tag("gate")
     void snapshotHasTooManyQueuesForTheHeap() throws Exception {
         try (RaftQueue<String> queue = open(directory)) {
             IntStream.range(0, 9_500)
@@ -161,6 +162,7 @@ class TooLittleHeapTest {
         String littleGarbage = "-Xmn2m";
         int queuesMib = 27; // as measured, without the handles and MBeans
         assertThat(neededHeap(G1, NO_EXPLICIT_GC, littleGarbage)).isGreaterThan(2 * queuesMib);
+        assertThat(neededHeap(SERIAL, EXIT, "-Xmx24m")).as("by the forecast").isGreaterThan(queuesMib);
     }
 
     /** The entries before the snapshot must not count as progress of the replay. */

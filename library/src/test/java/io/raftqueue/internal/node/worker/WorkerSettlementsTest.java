@@ -63,6 +63,21 @@ class WorkerSettlementsTest {
     }
 
     @Test
+    void theLastAckOfATrickleIsSentAfterTenMilliseconds() {
+        var trickle = new ScriptedWorker(WorkerOptions.of(4).prefetch(10), 1);
+        for (int id = 1; id <= 2; id++) {
+            trickle.receive(trickle.messages(id, id));
+            trickle.succeed(trickle.startTask());
+            trickle.confirm();
+        }
+
+        trickle.pass(ofMillis(9));
+        assertThat(trickle.actions()).containsExactly("ack 1");
+        trickle.pass(ofMillis(1));
+        assertThat(trickle.actions()).containsExactly("ack 2");
+    }
+
+    @Test
     void aLargeReleaseIsSplitAtTheLimitOfACommand() {
         var hoarder = new ScriptedWorker(WorkerOptions.of(1).prefetch(2 * MAX), 1);
         hoarder.receive(hoarder.messages(1, MAX));
