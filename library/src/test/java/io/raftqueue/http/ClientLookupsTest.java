@@ -227,10 +227,9 @@ class ClientLookupsTest {
             job.progress("p".repeat(3_000));
             job.release();
         }
-        // The estimate uses the published stats, which may lag behind the result of the last release.
-        await().until(() -> node.queueStats("jobs").depth() == 10);
 
-        assertThat(estimate(10)).isBetween(30_000L, 42_000L);
+        // The estimate uses the published stats and usage, which may each lag behind the result of the last release.
+        await().untilAsserted(() -> assertThat(estimate(10)).isBetween(30_000L, 42_000L));
         assertThat(estimate(1)).isBetween(3_000L, 4_200L);
     }
 
