@@ -1,6 +1,7 @@
 package io.raftqueue.codec;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.annotation.JacksonInject;
 import com.fasterxml.jackson.annotation.JsonIdentityInfo;
@@ -12,7 +13,10 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import io.raftqueue.internal.engine.replica.LoggedLines;
 import java.io.IOException;
-import java.time.Instant;
+import java.io.InputStream;
+import java.lang.ref.Reference;
+import java.lang.ref.WeakReference;
+import java.lang.reflect.Field;
 import java.util.AbstractList;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -24,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
-/** The round-trip check and the read corrections do not disturb entities and annotated beans. */
+/** The round-trip check and the read corrections do not disturb entities and annotated beans, and no mapper pins their classes. */
 @SuppressWarnings("UnusedVariable") // payloads as applications write them
 class ApplicationPayloadsTest {
     private final ObjectMapper mapper = new ObjectMapper();
@@ -38,10 +42,8 @@ class ApplicationPayloadsTest {
                 .toList();
     }
 
-    private <T> T roundTrip(Class<T> type, T value) throws IOException {
-        JsonCodec<T> codec = JsonCodec.of(type, mapper);
-        return codec.decode(
-                new EncodedMessage(1, codec.encode(value).bytes(), "application/json", Map.of(), Instant.EPOCH, null));
+    private <T> T roundTrip(Class<T> type, T value) throws Exception {
+        return CodecsTest.roundTrip(JsonCodec.of(type, mapper), value);
     }
 
     @JsonIdentityInfo(generator = ObjectIdGenerators.IntSequenceGenerator.class)
@@ -71,14 +73,14 @@ class ApplicationPayloadsTest {
     }
 
     @Test
-    void initialContentIsReplacedByAnEqualEntity() throws IOException {
+    void initialContentIsReplacedByAnEqualEntity() throws Exception {
         var plan = new Plan();
         plan.getLimits().get("daily").amount = 5;
         assertThat(roundTrip(Plan.class, plan).getLimits().get("daily").amount).isEqualTo(5);
     }
 
     @Test
-    void objectIdsAreReadOnce() throws IOException {
+    void objectIdsAreReadOnce() throws Exception {
         var plan = new Plan();
         plan.getLimits().put("weekly", new Limit());
         assertThat(roundTrip(Plan.class, plan).getLimits()).hasSize(2);
@@ -103,7 +105,7 @@ class ApplicationPayloadsTest {
     }
 
     @Test
-    void ignoredAndInjectedPropertiesAreNotReported() throws IOException {
+    void ignoredAndInjectedPropertiesAreNotReported() throws Exception {
         mapper.setPropertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE)
                 .setInjectableValues(new InjectableValues.Std().addValue("region", "west"));
         var order = new Order();
@@ -113,7 +115,7 @@ class ApplicationPayloadsTest {
     }
 
     @Test
-    void aLazyCollectionThatIsNotWrittenIsNotLoaded() throws IOException {
+    void aLazyCollectionThatIsNotWrittenIsNotLoaded() throws Exception {
         var lazy = new AbstractList<String>() {
             boolean loaded;
 
@@ -142,13 +144,13 @@ class ApplicationPayloadsTest {
     }
 
     @Test
-    void theEmptyFieldsOfAProxyAreNotReported() throws IOException {
+    void theEmptyFieldsOfAProxyAreNotReported() throws Exception {
         assertThat(roundTrip(Customer.class, new Customer$Proxy()).getId()).isEqualTo(7);
         assertThat(warnings()).isEmpty();
     }
 
     @Test
-    void defaultTypingIsNotReportedAsUnreadable() throws IOException {
+    void defaultTypingIsNotReportedAsUnreadable() throws Exception {
         mapper.activateDefaultTyping(mapper.getPolymorphicTypeValidator());
         assertThat(roundTrip(Object.class, new Customer())).isInstanceOf(Customer.class);
         assertThat(warnings()).isEmpty();
@@ -170,7 +172,7 @@ class ApplicationPayloadsTest {
     }
 
     @Test
-    void anErrorInEqualsDoesNotFailTheSend() throws IOException {
+    void anErrorInEqualsDoesNotFailTheSend() throws Exception {
         var value = new Unfinished();
         value.cached = 1;
         assertThat(roundTrip(Unfinished.class, value).id).isEqualTo(1);
@@ -182,7 +184,7 @@ class ApplicationPayloadsTest {
     }
 
     @Test
-    void neitherNewCodecsNorDeeperPayloadsRepeatAWarning() throws IOException {
+    void neitherNewCodecsNorDeeperPayloadsRepeatAWarning() throws Exception {
         Step first = null;
         for (int i = 0; i < 8; i++) {
             var step = new Step();
@@ -204,7 +206,7 @@ class ApplicationPayloadsTest {
     }
 
     @Test
-    void aSetWithoutEqualsIsNotDoubledAndHidesNoDifference() throws IOException {
+    void aSetWithoutEqualsIsNotDoubledAndHidesNoDifference() throws Exception {
         var segment = new Segment();
         segment.priority = 1;
         for (int i = 0; i < 500; i++) {
@@ -214,5 +216,45 @@ class ApplicationPayloadsTest {
         }
         assertThat(roundTrip(Segment.class, segment).members).hasSize(500);
         assertThat(warnings()).singleElement().asString().contains(": priority changes.");
+    }
+
+    private static final class Application extends ClassLoader {
+        Class<?> definePayload() throws IOException {
+            try (InputStream file = DeployedOrder.class.getResourceAsStream("DeployedOrder.class")) {
+                byte[] bytes = file.readAllBytes();
+                return defineClass(null, bytes, 0, bytes.length);
+            }
+        }
+    }
+
+    /** The library and Jackson are on a container's shared class path, and outlive its applications. */
+    @Test
+    void theDefaultMapperHoldsTheClassesOfAnApplicationOnlySoftly() throws Exception {
+        Reference<ClassLoader> application = deployAndUndeploy();
+
+        await().until(() -> {
+            System.gc();
+            return application.refersTo(null);
+        });
+    }
+
+    private static Reference<ClassLoader> deployAndUndeploy() throws Exception {
+        var application = new Application();
+        ClassLoader shared = Thread.currentThread().getContextClassLoader();
+        Thread.currentThread().setContextClassLoader(application);
+        try {
+            encode(application.definePayload());
+        } finally {
+            Thread.currentThread().setContextClassLoader(shared);
+        }
+        // A full heap would clear this reference, but would also disturb the other tests in this JVM.
+        Field defaults = JsonCodec.class.getDeclaredField("DEFAULTS");
+        defaults.setAccessible(true);
+        ((Reference<?>) ((Map<?, ?>) defaults.get(null)).get(application)).clear();
+        return new WeakReference<>(application);
+    }
+
+    private static <T> void encode(Class<T> type) throws Exception {
+        JsonCodec.of(type).encode(type.getConstructor(int.class).newInstance(990));
     }
 }

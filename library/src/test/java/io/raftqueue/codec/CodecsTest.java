@@ -35,12 +35,15 @@ class CodecsTest {
         }
     }
 
-    private static EncodedMessage message(String contentType, String payload) {
-        return new EncodedMessage(
-                7, payload.getBytes(StandardCharsets.UTF_8), contentType, Map.of(), Instant.EPOCH, null);
+    static EncodedMessage message(String contentType, String payload) {
+        return message(contentType, payload.getBytes(StandardCharsets.UTF_8));
     }
 
-    private static <T> T roundTrip(PayloadCodec<T> codec, T value) throws Exception {
+    static EncodedMessage message(String contentType, byte[] payload) {
+        return new EncodedMessage(7, payload, contentType, Map.of(), Instant.EPOCH, null);
+    }
+
+    static <T> T roundTrip(PayloadCodec<T> codec, T value) throws Exception {
         EncodedPayload encoded = codec.encode(value);
         return codec.decode(
                 new EncodedMessage(7, encoded.bytes(), encoded.contentType(), encoded.headers(), Instant.EPOCH, null));
@@ -132,7 +135,7 @@ class CodecsTest {
     void malformedStringsAreRejected() {
         assertThatThrownBy(() -> PayloadCodec.string().encode("half a pair: \ud800"))
                 .isInstanceOf(java.nio.charset.CharacterCodingException.class);
-        var broken = new EncodedMessage(7, new byte[] {(byte) 0xc3}, "text/plain", Map.of(), Instant.EPOCH, null);
+        var broken = message("text/plain", new byte[] {(byte) 0xc3});
         assertThatThrownBy(() -> PayloadCodec.string().decode(broken))
                 .isInstanceOf(java.nio.charset.CharacterCodingException.class);
         assertThatThrownBy(() -> PayloadCodec.string().decode(message("application/octet-stream", "a")))
@@ -141,8 +144,7 @@ class CodecsTest {
 
     @Test
     void stringsUseTheDeclaredCharset() throws Exception {
-        var latin = new EncodedMessage(
-                7, new byte[] {(byte) 0xe4}, "text/plain; charset=ISO-8859-1", Map.of(), Instant.EPOCH, null);
+        var latin = message("text/plain; charset=ISO-8859-1", new byte[] {(byte) 0xe4});
         assertThat(PayloadCodec.string().decode(latin)).isEqualTo("ä");
         assertThat(PayloadCodec.string().decode(message("application/json", "{}")))
                 .isEqualTo("{}");

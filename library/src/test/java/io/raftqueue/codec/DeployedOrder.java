@@ -1,4 +1,4 @@
 package io.raftqueue.codec;
 
-/** A payload that {@link UndeployedApplicationTest} loads with a class loader of its own. */
+/** A payload that {@link ApplicationPayloadsTest} loads with a class loader of its own. */
 public record DeployedOrder(int cents) {}

@@ -1,5 +1,7 @@
 package io.raftqueue.codec;
 
+import static io.raftqueue.codec.CodecsTest.message;
+import static io.raftqueue.codec.CodecsTest.roundTrip;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
@@ -120,11 +122,6 @@ class JsonCodecTest {
         return new String(codec.encode(value).bytes(), StandardCharsets.UTF_8);
     }
 
-    private static <T> T roundTrip(PayloadCodec<T> codec, T value) throws Exception {
-        return codec.decode(
-                new EncodedMessage(1, codec.encode(value).bytes(), "application/json", Map.of(), Instant.EPOCH, null));
-    }
-
     @Test
     void allPropertiesOfTheRuntimeClassAreSent() throws Exception {
         assertThat(json(JsonCodec.of(Order.class), new Express())).isEqualTo("{\"id\":\"A-1\",\"hours\":24}");
@@ -161,9 +158,7 @@ class JsonCodecTest {
     }
 
     private static String decodeText(String text, String contentType) throws Exception {
-        return JsonCodec.of(String.class)
-                .decode(new EncodedMessage(
-                        1, text.getBytes(StandardCharsets.ISO_8859_1), contentType, Map.of(), Instant.EPOCH, null));
+        return JsonCodec.of(String.class).decode(message(contentType, text.getBytes(StandardCharsets.ISO_8859_1)));
     }
 
     @Test

@@ -28,13 +28,12 @@ class ClientIsolationTest {
     private final SingleNodeFixture first = resources.add(new SingleNodeFixture());
     private final SingleNodeFixture second = resources.add(new SingleNodeFixture());
     private final HttpAdapter firstHttp = first.serve();
-    private final RaftQueueClient client = resources.add(RaftQueueClient.builder()
-            .to(firstHttp.address(), second.serve().address())
-            .open());
+    private final RaftQueueClient client =
+            resources.add(Loopback.connect(firstHttp.address(), second.serve().address()));
 
     /** The servers share no state, so a failover after a slow response would change what a client sees. */
     private RaftQueueClient clientOfFirst() {
-        return RaftQueueClient.builder().to(firstHttp.address()).open();
+        return Loopback.connect(firstHttp.address());
     }
 
     private RaftQueue<String> queue(String name) {

@@ -8,7 +8,6 @@ import io.raftqueue.Delivery;
 import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
-import io.raftqueue.RaftQueueClient;
 import io.raftqueue.SendOptions;
 import io.raftqueue.Subscription;
 import io.raftqueue.TestNodes;
@@ -114,10 +113,7 @@ class ClientLookupsTest {
             takes.add(new Command.Take(queue, 50, 4 << 20, true));
         }
 
-        var batch = new CommandBatch(CommandCodec.level(takes), new UUID(0, 7), 0, 1, takes);
-        byte[] response = post(new ClientRequest.Apply(batch, 0, 0)).body();
-
-        assertThat(ProtocolResponse.decode(response).bodies().size()).isEqualTo(50 + 50 + 1 + 1);
+        assertThat(apply(takes).bodies().size()).isEqualTo(50 + 50 + 1 + 1);
     }
 
     @Test
@@ -126,9 +122,7 @@ class ClientLookupsTest {
                 .<Command>map(queue -> new DeliveryCommand.Lease(queue, 1, 0, 60_000, 1, null))
                 .toList();
 
-        var batch = new CommandBatch(CommandCodec.level(leases), new UUID(0, 7), 0, 1, leases);
-        ProtocolResponse response = ProtocolResponse.decode(
-                post(new ClientRequest.Apply(batch, 0, 0)).body());
+        ProtocolResponse response = apply(leases);
 
         assertThat(response.bodies().size()).isEqualTo(9);
         assertThat(response.queues().values().stream()
@@ -140,7 +134,7 @@ class ClientLookupsTest {
     @Test
     void aClientRepeatsTheLeasesThatDidNotFitIntoAResponse() {
         List<String> queues = queuesWithALargeHead();
-        try (var client = RaftQueueClient.builder().to(http.address()).open()) {
+        try (var client = Loopback.connect(http.address())) {
             List<CompletableFuture<Delivery<byte[]>>> leases = queues.stream()
                     .map(queue -> client.queue(queue, PayloadCodec.bytes()).leaseAsync(Duration.ZERO))
                     .toList();
@@ -158,11 +152,9 @@ class ClientLookupsTest {
         List<Command> takes = queues.stream()
                 .<Command>map(queue -> new Command.Take(queue, 1))
                 .toList();
-        var request =
-                new ClientRequest.Apply(new CommandBatch(CommandCodec.level(takes), new UUID(0, 7), 0, 1, takes), 0, 0);
 
-        ProtocolResponse response = ProtocolResponse.decode(post(request).body());
-        ProtocolResponse repeated = ProtocolResponse.decode(post(request).body());
+        ProtocolResponse response = apply(takes);
+        ProtocolResponse repeated = apply(takes);
 
         assertThat(response.bodies().size()).isEqualTo(9);
         assertThat(repeated.results()).isEqualTo(response.results());
@@ -172,7 +164,7 @@ class ClientLookupsTest {
     @Test
     void aClientRepeatsTheTakesThatDidNotFitIntoAResponse() {
         List<String> queues = queuesWithALargeHead();
-        try (var client = RaftQueueClient.builder().to(http.address()).open()) {
+        try (var client = Loopback.connect(http.address())) {
             List<CompletableFuture<byte[]>> takes = queues.stream()
                     .map(queue -> client.queue(queue, PayloadCodec.bytes()).pollAsync(Duration.ZERO))
                     .toList();
@@ -199,6 +191,13 @@ class ClientLookupsTest {
 
     private static ClientRequest first(String queue) {
         return new ClientRequest.Browse(queue, EnumSet.allOf(StoredState.class), 0, 1);
+    }
+
+    /** Sends the commands as the first request of one session, so a second call is a retry. */
+    private ProtocolResponse apply(List<Command> commands) throws IOException {
+        var batch = new CommandBatch(CommandCodec.level(commands), new UUID(0, 7), 0, 1, commands);
+        return ProtocolResponse.decode(
+                post(new ClientRequest.Apply(batch, 0, 0)).body());
     }
 
     private RawHttp.RawResponse post(ClientRequest request) throws IOException {

@@ -3,10 +3,14 @@ package io.raftqueue.http;
 import static io.raftqueue.http.RawHttp.assertStatus;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.RaftQueue;
+import io.raftqueue.SendOptions;
+import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.node.SingleNodeFixture;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
@@ -251,5 +255,49 @@ class DeliveryRoutesTest {
         assertThat(settle(receipts.get(0), "release")).isEqualTo(204);
 
         assertThat(settle(receipts.get(1), "ack")).isEqualTo(409);
+    }
+
+    private RaftQueue<String> expiringInAnHour() {
+        RaftQueue<String> queue = lone.node.queue("q", PayloadCodec.string());
+        queue.changeSettings(Map.of("timeToLive", "1h"));
+        queue.send("own", SendOptions.none().timeToLive(Duration.ofHours(1)));
+        queue.send("first");
+        queue.send("second");
+        return queue;
+    }
+
+    private String pollAfterHours(RaftQueue<String> queue, int hours) {
+        lone.replica.advanceTime(Duration.ofHours(hours));
+        return queue.asBlockingQueue().poll();
+    }
+
+    @Test
+    void aRepeatedCallExtendsTheTimeToLiveOnce() {
+        RaftQueue<String> queue = expiringInAnHour();
+        queue.extendTimeToLive(Duration.ofHours(10));
+        assertThat(pollAfterHours(queue, 9)).isEqualTo("first");
+
+        queue.extendTimeToLive(Duration.ofHours(10));
+        assertThat(pollAfterHours(queue, 2)).isNull();
+    }
+
+    @Test
+    void httpExtendsTheTimeToLiveWithTheOption() throws IOException {
+        RaftQueue<String> queue = expiringInAnHour();
+        assertStatus(400, request("PUT /queues/q?extendWaiting=true", "{\"timeToLive\":\"1m\"}"));
+        assertStatus(400, request("PUT /queues/q?extendWaiting=true", "{}"));
+        assertStatus(204, request("PUT /queues/q?extendWaiting=true", "{\"timeToLive\":\"0s\",\"maxDeliveries\":3}"));
+
+        assertThat(pollAfterHours(queue, 100)).isEqualTo("first");
+        assertThat(queue.settings()).containsEntry("maxDeliveries", "3");
+    }
+
+    /** A longer time to live reaches the waiting messages only on request. */
+    @Test
+    void httpDoesNotExtendTheTimeToLiveWithoutTheOption() throws IOException {
+        RaftQueue<String> queue = expiringInAnHour();
+        assertStatus(204, request("PUT /queues/q", "{\"timeToLive\":\"10h\"}"));
+
+        assertThat(pollAfterHours(queue, 2)).isNull();
     }
 }

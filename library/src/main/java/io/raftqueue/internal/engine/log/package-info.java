@@ -79,7 +79,7 @@
  * <ul>
  *   <li>Fsynced entries survive a power loss at any moment, and truncated entries never reappear:
  *       {@code CrashAtEveryOperationTest}, {@code CrashAsFollowerTest}; also while another thread writes a snapshot:
- *       {@code TruncationDuringSnapshotTest}, {@code BusyDiskTest}; on a real file system: {@code PowerCutTest}.
+ *       {@code BackgroundWorkTest}, {@code BusyDiskTest}; on a real file system: {@code PowerCutTest}.
  *   <li>Every waiting message has its body, after any command, crash or copy: {@code CrashWithMessagesTest},
  *       {@code RestartAfterEveryCommandTest}, {@code LogConcurrencyTest}.
  *   <li>Corruption is reported and never mistaken for a torn write: {@code LogCorruptionTest}, {@code InvalidSnapshotTest}.

@@ -15,8 +15,10 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+/** Header filters: their text form, what they match, and how two of them combine. */
 @Tag("deterministic")
 class FilterTextTest {
     @Test
@@ -97,5 +99,48 @@ class FilterTextTest {
         return random.ints(minLength + random.nextLong(4), 0, parts.size())
                 .mapToObj(parts::get)
                 .collect(Collectors.joining());
+    }
+
+    private static HeaderFilter filter(String text) {
+        return text.equals("all") ? HeaderFilter.ALL : parseAll(FilterText.conditions(text));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            type=a           | type=b           | type=a,b
+            type=a           | all              | all
+            type=a           | !type            | type=a;!type
+            type=a;!test     | type=b*;!test    | type=a,b*;!test
+            type=a;region=eu | type=a,b         | type=a,b
+            type=a           | region=eu        |
+            type=a;!test     | type=b           |
+            type=a;region=eu | type=b;region=us |
+            """)
+    void aUnionIsExactOrAbsent(String one, String other, String union) {
+        HeaderFilter expected = union == null ? null : filter(union);
+
+        assertThat(filter(one).union(filter(other))).isEqualTo(expected);
+        assertThat(filter(other).union(filter(one))).isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            type=a;region=eu | type=a,b         | type=a,b
+            type=a           | region=eu        | all
+            type=a;!test     | type=b           | type=a,b
+            type=a;region=eu | type=b;region=us | type=a,b;region=eu,us
+            """)
+    void aCoverKeepsTheHeadersThatBothName(String one, String other, String cover) {
+        assertThat(filter(one).cover(filter(other))).isEqualTo(filter(cover));
+    }
+
+    @Test
+    void aUnionWithTooManyTermsIsAbsent() {
+        List<String> most = IntStream.range(0, HeaderFilter.MAX_TERMS)
+                .mapToObj(value -> "type=" + value)
+                .toList();
+
+        assertThat(parseAll(most).union(filter("type=a"))).isNull();
+        assertThat(parseAll(most).cover(filter("type=a"))).isEqualTo(HeaderFilter.ALL);
     }
 }

@@ -76,9 +76,7 @@ class ClientCredentialsReloadTest {
         Path file = Files.writeString(directory.resolve("token"), "\uFEFFfirst\r\n");
         Set<String> headers = ConcurrentHashMap.newKeySet();
         try (var fixture = new SingleNodeFixture();
-                HttpAdapter http =
-                        HttpAdapter.builder(fixture.node).address("localhost:0").start();
-                var proxy = new FaultProxy(http.address()).faults(request -> {
+                var proxy = new FaultProxy(fixture.serve().address()).faults(request -> {
                     request.head().lines().forEach(headers::add);
                     return FaultProxy.Fault.NONE;
                 });

@@ -1,6 +1,8 @@
 package io.raftqueue.internal.engine.log;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import io.raftqueue.internal.base.wire.WireWriter;
 import io.raftqueue.internal.engine.consensus.Entry;
@@ -15,6 +17,7 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.UUID;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
@@ -26,6 +29,8 @@ import org.junit.jupiter.api.Test;
 class GoldenBytesTest {
     private static final UUID INCARNATION = UUID.fromString("00112233-4455-6677-8899-aabbccddeeff");
     private static final Checksum CHECKSUM = new Checksum(INCARNATION);
+    private static final Set<String> ADDRESSES = Set.of("prod2:3001", "prod1:3001");
+    private static final String FORMER_ADDRESSES = "version 1 checksum 91b76eee\nprod1:3001\nprod2:3001\n";
     private static final StoredSnapshot STORED =
             new StoredSnapshot(42, 5, 1000, EncodedState.of(new byte[] {1, 2, 3}), new byte[] {9});
     private static final List<LiveQueue> QUEUES = List.of(new LiveQueue(77, 11, 14));
@@ -139,9 +144,7 @@ class GoldenBytesTest {
         TransferredSnapshot transferred = new TransferredSnapshot(file, List.of(new MessageRange(77, 6, 2)));
         assertThat(TransferFormat.MAGIC).isEqualTo(0x5251584645520002L); // "RQXFER"
         assertThat(hex(SnapshotBytes.firstFrame(transferred))).isEqualTo(FIRST_FRAME);
-        byte[] payload = HexFormat.of().parseHex(FIRST_FRAME);
-        payload = Arrays.copyOfRange(
-                payload, TransferFormat.FRAME_HEADER_BYTES, payload.length - TransferFormat.FRAME_TRAILER_BYTES);
+        byte[] payload = SnapshotBytes.payloadOf(HexFormat.of().parseHex(FIRST_FRAME));
         assertThat(SnapshotBytes.fromPayload(payload))
                 .usingRecursiveComparison()
                 .withEqualsForType(SnapshotBytes::sameState, EncodedState.class)
@@ -229,6 +232,30 @@ class GoldenBytesTest {
         model.close();
         try (LogFixture again = LogQueueModel.openLog(disk.killed())) {
             new LogQueueModel(again.log).checkBodies("after a restart");
+        }
+    }
+
+    @Test
+    void formerAddresses() throws IOException {
+        SimulatedDisk disk = new SimulatedDisk();
+        FormerAddressesFile.write(disk, ADDRESSES);
+
+        assertThat(disk.bytes(FormerAddressesFile.NAME)).asString(UTF_8).isEqualTo(FORMER_ADDRESSES);
+        assertThat(FormerAddressesFile.read(disk)).isEqualTo(ADDRESSES);
+    }
+
+    /** Otherwise the node would contact the address that was damaged. */
+    @Test
+    void everyFlippedBitOfTheFormerAddressesIsRefusedWithARemedy() {
+        SimulatedDisk disk = new SimulatedDisk();
+        for (int bit = 0; bit < FORMER_ADDRESSES.length() * Byte.SIZE; bit++) {
+            byte[] damaged = FORMER_ADDRESSES.getBytes(UTF_8);
+            damaged[bit / Byte.SIZE] ^= (byte) (1 << (bit % Byte.SIZE));
+            disk.put(FormerAddressesFile.NAME, damaged);
+
+            assertThatIOException()
+                    .isThrownBy(() -> FormerAddressesFile.read(disk))
+                    .withMessageContaining("delete the file");
         }
     }
 }

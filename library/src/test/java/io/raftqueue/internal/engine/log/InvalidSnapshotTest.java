@@ -116,10 +116,9 @@ class InvalidSnapshotTest {
                 .hasMessageContaining(reason)
                 .hasMessageContaining("cannot be");
         byte[] frame = SnapshotBytes.firstFrame(new TransferredSnapshot(file, List.of()));
-        byte[] payload = java.util.Arrays.copyOfRange(
-                frame, TransferFormat.FRAME_HEADER_BYTES, frame.length - TransferFormat.FRAME_TRAILER_BYTES);
+
         if (offset <= 32 || offset > 56) { // the rest is not sent
-            assertThatThrownBy(() -> SnapshotBytes.fromPayload(payload))
+            assertThatThrownBy(() -> SnapshotBytes.fromPayload(SnapshotBytes.payloadOf(frame)))
                     .as("the same in a transfer")
                     .isInstanceOf(IllegalArgumentException.class);
         }

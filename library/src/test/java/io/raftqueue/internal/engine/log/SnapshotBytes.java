@@ -6,6 +6,7 @@ import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.Arrays;
 import java.util.List;
 
 /** Converts small snapshots to and from arrays, through the streaming writers and readers. */
@@ -44,6 +45,11 @@ final class SnapshotBytes {
         stored.snapshot().state().writeTo((bytes, count) -> frame.write(bytes, 0, count));
         frame.writeBytes(opening.tail());
         return frame.toByteArray();
+    }
+
+    static byte[] payloadOf(byte[] frame) {
+        return Arrays.copyOfRange(
+                frame, TransferFormat.FRAME_HEADER_BYTES, frame.length - TransferFormat.FRAME_TRAILER_BYTES);
     }
 
     /** Decodes the payload of a first frame, with its state. */

@@ -2,6 +2,7 @@ package io.raftqueue.internal.engine.net;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.Transport;
@@ -11,6 +12,7 @@ import io.raftqueue.internal.base.wire.ByteParts;
 import io.raftqueue.internal.engine.replica.LoggedLines;
 import io.raftqueue.internal.model.command.CommandCodec;
 import io.raftqueue.simulation.FreePorts;
+import io.raftqueue.simulation.Threads;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -24,10 +26,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
@@ -204,8 +208,8 @@ class PeerConnectionsTest {
         try (ServerSocket member = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
             String to = "localhost:" + member.getLocalPort();
             threadStartsToFail.set(1);
-            connections.send(to, null, ByteParts.of("lost".getBytes(UTF_8)), false);
-            connections.send(to, null, ByteParts.of("sent".getBytes(UTF_8)), false);
+            connections.send(to, null, text("lost"), false);
+            connections.send(to, null, text("sent"), false);
             try (Socket socket = member.accept()) {
                 DataInputStream in = FramesTest.afterGreeting(socket.getInputStream());
                 assertThat(FramesTest.readText(in)).isEqualTo("sent");
@@ -220,7 +224,7 @@ class PeerConnectionsTest {
         try (var sending = new LoggedLines(PeerConnections.class);
                 var accepting = new LoggedLines(PeerPort.class)) {
             for (int i = 0; i < 100; i++) {
-                connections.send(NOBODY, null, ByteParts.of("lost".getBytes(UTF_8)), false);
+                connections.send(NOBODY, null, text("lost"), false);
             }
             failedThreadStarts.set(0);
             for (int i = 1; i <= 3; i++) {
@@ -239,11 +243,11 @@ class PeerConnectionsTest {
         try (ServerSocket member = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
             member.setSoTimeout(60_000);
             String to = "localhost:" + member.getLocalPort();
-            connections.send(to, null, ByteParts.of("data".getBytes(UTF_8)), true);
+            connections.send(to, null, text("data"), true);
             try (Socket data = member.accept()) {
                 DataInputStream dataIn = FramesTest.afterGreeting(data.getInputStream());
                 assertThat(FramesTest.readText(dataIn)).isEqualTo("data");
-                connections.sendPresence(to, null, ByteParts.of("up".getBytes(UTF_8)));
+                connections.sendPresence(to, null, text("up"));
                 try (Socket other = member.accept()) {
                     DataInputStream otherIn = FramesTest.afterGreeting(other.getInputStream());
                     assertThat(FramesTest.readText(otherIn)).isEqualTo("up");
@@ -257,11 +261,11 @@ class PeerConnectionsTest {
     @Test
     void responsesToNonMembersLeaveLinksForMembers() throws IOException {
         for (int port : FreePorts.of(2 * PeerConnections.MAX_LINKS)) {
-            connections.sendToNonMember("localhost:" + port, ByteParts.of("answer".getBytes(UTF_8)));
+            connections.sendToNonMember("localhost:" + port, text("answer"));
         }
         try (ServerSocket member = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
             member.setSoTimeout(60_000);
-            connections.send("localhost:" + member.getLocalPort(), null, ByteParts.of("sent".getBytes(UTF_8)), false);
+            connections.send("localhost:" + member.getLocalPort(), null, text("sent"), false);
             try (Socket socket = member.accept()) {
                 assertThat(socket.isConnected()).isTrue();
             }
@@ -272,17 +276,21 @@ class PeerConnectionsTest {
     @Test
     void bogusAddressesDoNotBlockResponses() throws IOException {
         for (int port : FreePorts.of(2 * PeerConnections.MAX_LINKS)) {
-            connections.sendToNonMember("localhost:" + port, ByteParts.of("answer".getBytes(UTF_8)));
+            connections.sendToNonMember("localhost:" + port, text("answer"));
         }
         try (ServerSocket newcomer = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
             String to = "localhost:" + newcomer.getLocalPort();
             newcomer.setSoTimeout(100);
             await().ignoreExceptions().until(() -> {
-                connections.sendToNonMember(to, ByteParts.of("answer".getBytes(UTF_8)));
+                connections.sendToNonMember(to, text("answer"));
                 newcomer.accept().close();
                 return true;
             });
         }
+    }
+
+    private static ByteParts text(String payload) {
+        return ByteParts.of(payload.getBytes(UTF_8));
     }
 
     private static byte[] frame(int length) {
@@ -366,5 +374,72 @@ class PeerConnectionsTest {
                 assertThat(port).isLessThan(60_000);
             }
         }
+    }
+
+    private static InboundConnection connection(boolean greeted, boolean receivedFrame, long lastFrameAt) {
+        var connection = new InboundConnection(new Socket(), 0);
+        connection.greeted = greeted;
+        connection.receivedFrame = receivedFrame;
+        connection.lastFrameAt = lastFrameAt;
+        return connection;
+    }
+
+    /** The eviction order when the Raft port has too many connections. */
+    @Test
+    void evictsNonMembersBeforeMembersAndLongestIdleFirst() {
+        long now = System.nanoTime();
+        long second = 1_000_000_000;
+        InboundConnection member = connection(true, true, now - 9 * second);
+        member.member = true;
+        InboundConnection silentMember = connection(true, true, now - 10 * second);
+        silentMember.member = true;
+        InboundConnection chatty = connection(true, true, now);
+        InboundConnection onlyGreeted = connection(true, false, now - second);
+        InboundConnection mute = connection(false, false, now - 2 * second);
+        InboundConnection olderMute = connection(false, false, now - 3 * second);
+        InboundConnection justAccepted = connection(false, false, now);
+        List<InboundConnection> all = List.of(member, justAccepted, mute, chatty, silentMember, onlyGreeted, olderMute);
+        assertThat(InboundConnection.selectForEviction(0, all))
+                .containsExactly(olderMute, mute, onlyGreeted, chatty, justAccepted, silentMember, member);
+        assertThat(InboundConnection.selectForEviction(5, all)).containsExactly(olderMute, mute);
+        assertThat(InboundConnection.selectForEviction(7, all)).isEmpty();
+        assertThat(InboundConnection.selectForEviction(64, all)).isEmpty();
+    }
+
+    /** Otherwise the accept thread would die, and no more connections would be accepted. */
+    @Test
+    void evictionToleratesConcurrentUpdates() throws Exception {
+        List<InboundConnection> all = new ArrayList<>();
+        for (int i = 0; i < 65; i++) {
+            all.add(connection(true, true, System.nanoTime()));
+        }
+        var done = new AtomicBoolean();
+        var mutating = Threads.runOnNewThread(() -> {
+            var random = new SplittableRandom(7);
+            while (!done.get()) {
+                InboundConnection mutated = all.get(random.nextInt(all.size()));
+                mutated.greeted = random.nextBoolean();
+                mutated.receivedFrame = random.nextBoolean();
+                mutated.lastFrameAt = System.nanoTime() - random.nextInt(1_000_000);
+            }
+            return null;
+        });
+        try {
+            for (int i = 0; i < 20_000; i++) {
+                assertThat(InboundConnection.selectForEviction(63, all))
+                        .hasSize(2)
+                        .doesNotHaveDuplicates();
+            }
+        } finally {
+            done.set(true);
+        }
+        mutating.get(60, TimeUnit.SECONDS);
+    }
+
+    /** Fails once the format level is too high to be told from the first byte of another protocol. */
+    @Test
+    void theOtherTransportIsRecognizedAtTheCurrentFormatLevel() {
+        assertThatThrownBy(() -> KeepAlive.checkTransport(Transport.JGROUPS, (byte) CommandCodec.LEVEL))
+                .isInstanceOf(OtherTransportException.class);
     }
 }

@@ -6,14 +6,20 @@ import static io.raftqueue.internal.engine.queue.TestCommands.deliveries;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.model.command.Command;
+import io.raftqueue.internal.model.command.CommandBatch;
 import io.raftqueue.internal.model.command.CommandCodec;
 import io.raftqueue.internal.model.command.DeliveryCommand;
 import io.raftqueue.internal.model.command.DeliveryCommand.Delivery;
 import io.raftqueue.internal.model.command.MessageBody;
+import io.raftqueue.internal.model.command.ReplicatedQueueStats;
 import io.raftqueue.internal.model.command.Setting;
+import io.raftqueue.simulation.Threads;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.UUID;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -22,6 +28,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** A backlog keeps only totals, and still no limit is exceeded when its few large messages come back together. */
 @Tag("deterministic")
 class MessageSizesTest {
+    private static final int MEBI = 1 << 20;
     private static final int EVERY = 40;
     private static final int LARGE_MESSAGES = 100;
     private static final int FETCH_BYTES = 4 << 20;
@@ -127,5 +134,42 @@ class MessageSizesTest {
         }
 
         assertThat(node.messages("dead")).isEmpty();
+    }
+
+    private static MessageBody largeMessage() {
+        byte[] payload = new byte[MEBI];
+        new Random(1).nextBytes(payload);
+        return new MessageBody(payload, "text/plain", Map.of("a", "b"), 5, null);
+    }
+
+    private static byte[] sentToTwoQueues(MessageBody message) {
+        List<Command> sends = List.of(new Command.Send("a", message), new Command.Send("b", message));
+        return CommandCodec.encode(new CommandBatch(CommandCodec.LEVEL_1, new UUID(1, 1), 1, 1, sends));
+    }
+
+    /** A large message is not copied, but decoded as a view of its batch. */
+    @Test
+    void viewEqualsTheOriginal() {
+        MessageBody message = largeMessage();
+        byte[] batch = sentToTwoQueues(message);
+        CommandBatch decoded = CommandCodec.decode(batch);
+        for (Command command : decoded.commands()) {
+            MessageBody view = command.body(0);
+            assertThat(view).isEqualTo(message).hasSameHashCodeAs(message);
+            assertThat(view.payload()).isEqualTo(message.payload());
+            assertThat(view.fingerprint(0, Rules.of(1))).isEqualTo(message.fingerprint(0, Rules.of(1)));
+        }
+        assertThat(CommandCodec.encode(decoded)).isEqualTo(batch);
+    }
+
+    @Test
+    void applyingCopiesNoPayload() {
+        byte[] batch = sentToTwoQueues(largeMessage());
+        new QueueState().apply(1, 1, CommandCodec.decode(batch), Changes.NONE); // loads the classes
+        var state = new QueueState();
+
+        assertThat(Threads.allocatedBy(() -> state.apply(1, 1, CommandCodec.decode(batch), Changes.NONE)))
+                .isLessThan(MEBI / 2);
+        assertThat(state.allStats()).extracting(ReplicatedQueueStats::bytes).containsExactly((long) MEBI, (long) MEBI);
     }
 }

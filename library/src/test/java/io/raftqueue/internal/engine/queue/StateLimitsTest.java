@@ -3,12 +3,18 @@ package io.raftqueue.internal.engine.queue;
 import static io.raftqueue.internal.engine.queue.StateWithLog.body;
 import static io.raftqueue.internal.engine.queue.StateWithLog.inGroup;
 import static io.raftqueue.internal.engine.queue.StateWithLog.outgoing;
+import static io.raftqueue.internal.engine.queue.TestCommands.applyNext;
 import static io.raftqueue.internal.engine.queue.TestCommands.deliveries;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftqueue.internal.base.text.ReservedHeaders;
+import io.raftqueue.internal.base.wire.MalformedBytesException;
+import io.raftqueue.internal.base.wire.WireWriter;
 import io.raftqueue.internal.model.command.ClientCommand;
 import io.raftqueue.internal.model.command.Command;
+import io.raftqueue.internal.model.command.CommandCodec;
+import io.raftqueue.internal.model.command.CommandTag;
 import io.raftqueue.internal.model.command.DeliveryCommand;
 import io.raftqueue.internal.model.command.DeliveryCommand.Delivery;
 import io.raftqueue.internal.model.command.ExtendExpiry;
@@ -25,12 +31,13 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The limits on one entry and on one response, and what the leader's timers ask of the state. */
+/** The limits on one entry, on one response and on client sessions, and what the leader's timers ask of the state. */
 @Tag("deterministic")
 class StateLimitsTest {
     private static final MessageBody SMALL = body("a", 1);
@@ -278,5 +285,67 @@ class StateLimitsTest {
 
         assertThat(node.state.usage("q").heap())
                 .isGreaterThan(node.state.usage("plain").heap());
+    }
+
+    /** {@code clients.txt} covers the usual case, in which no session and no result is evicted. */
+    @Test
+    void leastRecentlyUsedSessionIsEvicted() {
+        for (long session = 1; session <= ClientSessions.MAX_SESSIONS; session++) {
+            assertThat(sendInSession(session, 1, 0)).isInstanceOf(Result.Sent.class);
+        }
+        Result first = sendInSession(1, 1, 0); // a retry counts as use
+
+        assertThat(sendInSession(ClientSessions.MAX_SESSIONS + 1L, 1, 0)).isInstanceOf(Result.Sent.class);
+
+        assertThat(sendInSession(1, 1, 0)).isEqualTo(first);
+        assertThat(sendInSession(2, 2, 0)).isEqualTo(new Result.Refused(Result.Refusal.NO_SUCH_SESSION));
+        assertThat(QueueState.restore(node.state.snapshot()).hash()).isEqualTo(node.state.hash());
+    }
+
+    /** The cache must be bounded, and a retry whose result was evicted must not be applied again. */
+    @Test
+    void evictedResultsAreNotReapplied() {
+        int keysPerSend = 1_000;
+        List<SendingCommand.OutgoingMessage> keyed = LongStream.range(0, keysPerSend)
+                .mapToObj(key -> new SendingCommand.OutgoingMessage(message("k" + key), -1, -1))
+                .toList();
+        long sessions = ClientSessions.MAX_WEIGHT / keysPerSend + 1L;
+        for (long session = 1; session <= sessions; session++) {
+            assertThat(applyInSession(session, 1, 0, new SendingCommand.SendEach("q", keyed)))
+                    .isInstanceOf(Result.SentEach.class);
+        }
+
+        assertThat(sendInSession(1, 1, 0)).isEqualTo(new Result.Refused(Result.Refusal.REQUEST_OVER));
+        assertThat(sendInSession(1, 1, 1)).isInstanceOf(Result.Sent.class);
+        assertThat(applyInSession(sessions, 1, 0, new Command.Purge("q"))).isInstanceOf(Result.SentEach.class);
+        assertThat(QueueState.restore(node.state.snapshot()).hash()).isEqualTo(node.state.hash());
+    }
+
+    /** Deep nesting must not overflow the stack of the decoding thread. */
+    @Test
+    void nestedClientCommandsAreRejected() {
+        WireWriter out = new WireWriter(1 << 20);
+        out.putByte(CommandCodec.LEVEL)
+                .putUuid(StateWithLog.NODE)
+                .putVarint(1)
+                .putVarint(1)
+                .putVarint(0);
+        out.putVarint(1).putByte(CommandTag.CLIENT_COMMAND.number).putString("q");
+        for (int i = 0; i < 200_000; i++) {
+            out.putVarint(1).putVarint(1).putVarint(0).putByte(CommandTag.CLIENT_COMMAND.number);
+        }
+        assertThatThrownBy(() -> CommandCodec.decode(out.toByteArray())).isInstanceOf(MalformedBytesException.class);
+    }
+
+    private Result sendInSession(long session, long request, int position) {
+        return applyInSession(session, request, position, new Command.Send("q", message(null)));
+    }
+
+    private Result applyInSession(long session, long request, int position, Command command) {
+        return applyNext(node.state, 1, new ClientCommand(session, request, position, command));
+    }
+
+    private static MessageBody message(String key) {
+        return new MessageBody(new byte[1], "text/plain", Map.of(), 1, key);
     }
 }

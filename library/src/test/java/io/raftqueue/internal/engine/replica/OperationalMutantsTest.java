@@ -39,7 +39,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * <td>SpaceAmplificationTest, TransferScenariosTest</td></tr>
  * <tr><td>memory retained by old large batches</td><td>LargeBatchesTest</td></tr>
  * <tr><td>interrupts, closing during disk I/O</td>
- * <td>InterruptedCallersTest, ClosedWhileReclaimingTest</td></tr>
+ * <td>InterruptedCallersTest, BackgroundWorkTest</td></tr>
  * <tr><td>unknown peers on the Raft port, malformed frames</td>
  * <td>HostilePeerTest, FrameMemoryTest, ForwardedBatchesTest</td></tr>
  * <tr><td>file descriptor exhaustion</td><td>FileDescriptorExhaustionTest, HttpLimitsTest</td></tr>

@@ -23,7 +23,6 @@ import org.junit.jupiter.api.Test;
 /** What becomes of SQS messages as time passes, on a node whose cluster time the test controls. */
 class SqsMessageLifeTest {
     private static final ObjectMapper JSON = new ObjectMapper();
-    private static final String INVALID = "com.amazonaws.sqs#InvalidParameterValueException";
 
     private static final class Server implements AutoCloseable {
         final SingleNodeFixture fixture = new SingleNodeFixture();
@@ -68,11 +67,19 @@ class SqsMessageLifeTest {
         return settle("DeleteMessage", queue, message, "");
     }
 
+    private void timeOut(String queue, JsonNode message) throws IOException {
+        assertThat(settle("ChangeMessageVisibility", queue, message, ",'VisibilityTimeout':0"))
+                .isEmpty();
+    }
+
+    private static void assertInvalid(JsonNode response) {
+        assertThat(response.path("__type").asText()).startsWith("com.amazonaws.sqs#InvalidParameterValueException");
+    }
+
     /** Receives a message, and lets its visibility timeout end. */
     private JsonNode receiveAndTimeOut(String queue) throws IOException {
         JsonNode message = receive(queue);
-        assertThat(settle("ChangeMessageVisibility", queue, message, ",'VisibilityTimeout':0"))
-                .isEmpty();
+        timeOut(queue, message);
         return message;
     }
 
@@ -111,8 +118,7 @@ class SqsMessageLifeTest {
         JsonNode slow = receiveAndTimeOut("q");
         receive("q");
 
-        assertThat(settle("ChangeMessageVisibility", "q", slow, ",'VisibilityTimeout':0"))
-                .isEmpty();
+        timeOut("q", slow);
 
         assertThat(attribute("q", "ApproximateNumberOfMessages")).isEqualTo("1");
     }
@@ -136,8 +142,7 @@ class SqsMessageLifeTest {
         JsonNode run = receiveTen("q.fifo");
         assertThat(run.findValuesAsText("MessageId")).isEqualTo(ids.subList(0, 10));
 
-        assertThat(settle("ChangeMessageVisibility", "q.fifo", run.get(0), ",'VisibilityTimeout':0"))
-                .isEmpty();
+        timeOut("q.fifo", run.get(0));
         for (int i = 9; i > 0; i--) {
             assertThat(receiveTen("q.fifo")).isEmpty();
             assertThat(delete("q.fifo", run.get(i))).isEmpty();
@@ -157,12 +162,11 @@ class SqsMessageLifeTest {
 
     @Test
     void earlierHandleOfAFifoQueueIsRefused() throws IOException {
-        sqs.create("q.fifo", "'FifoQueue':'true'");
-        sqs.send("q.fifo", inGroup("1"));
+        sendToOneGroup(1);
         JsonNode slow = receiveAndTimeOut("q.fifo");
         JsonNode second = receive("q.fifo");
 
-        assertThat(delete("q.fifo", slow).path("__type").asText()).startsWith(INVALID);
+        assertInvalid(delete("q.fifo", slow));
 
         assertThat(stored("q.fifo")).isEqualTo(1);
         assertThat(List.of(delete("q.fifo", second), delete("q.fifo", second))).allMatch(JsonNode::isEmpty);
@@ -209,10 +213,7 @@ class SqsMessageLifeTest {
         for (String half : List.of("'MessageGroupId':'g'", "'MessageDeduplicationId':'1'")) {
             String entries =
                     "{'Id':'a','MessageBody':'a'," + half + "},{'Id':'b','MessageBody':'b'" + inGroup("2") + "}";
-            assertThat(sqs.call("SendMessageBatch", "q.fifo", "{'Entries':[" + entries + "]}")
-                            .path("__type")
-                            .asText())
-                    .startsWith(INVALID);
+            assertInvalid(sqs.call("SendMessageBatch", "q.fifo", "{'Entries':[" + entries + "]}"));
         }
 
         assertThat(stored("q.fifo")).isZero();
@@ -267,10 +268,7 @@ class SqsMessageLifeTest {
                         .at("/Messages/0/MessageAttributes/größe.1/DataType")
                         .asText())
                 .isEqualTo("Number");
-        assertThat(sqs.call("SendMessage", "q", "{'MessageBody':'m'" + attributes.replace('ß', '§') + "}")
-                        .path("__type")
-                        .asText())
-                .startsWith(INVALID);
+        assertInvalid(sqs.call("SendMessage", "q", "{'MessageBody':'m'" + attributes.replace('ß', '§') + "}"));
     }
 
     @Test
@@ -352,7 +350,7 @@ class SqsMessageLifeTest {
         JsonNode second = receive("q");
         sqs.send("q", "");
 
-        assertThat(delete("q", slow).path("__type").asText()).startsWith(INVALID);
+        assertInvalid(delete("q", slow));
 
         assertThat(stored("q")).isEqualTo(2);
         assertThat(List.of(delete("q", second), delete("q", slow))).allMatch(JsonNode::isEmpty);
