@@ -97,6 +97,11 @@ class MemberNodeTest {
             }
 
             @Override
+            public void limitStay(long deadlineNanos) {
+                timeouts.add(Duration.ofNanos(deadlineNanos - clock.nanoTime()));
+            }
+
+            @Override
             public void reportWorkers(Supplier<WorkerActivity> activity) {
                 workers = activity;
             }
@@ -275,6 +280,12 @@ class MemberNodeTest {
         assertThat(events).containsExactly("CANDIDATE LEADER 1", "FOLLOWER CANDIDATE 3");
         node.close();
         await().until(() -> threads.stream().noneMatch(Thread::isAlive));
+    }
+
+    @Test
+    void limitOfTheStayReachesTheReplicaAsADeadline() {
+        node.limitStay(HOUR);
+        assertThat(timeouts).containsExactly(HOUR);
     }
 
     @Test

@@ -47,6 +47,7 @@ import io.raftqueue.internal.model.protocol.ClientRequest.Watch;
 import io.raftqueue.internal.model.protocol.CommandChecks;
 import io.raftqueue.internal.model.protocol.Demand;
 import io.raftqueue.internal.model.protocol.ProtocolResponse;
+import io.raftqueue.internal.model.protocol.ServerInfo;
 import io.raftqueue.internal.node.InMemoryReplica;
 import io.raftqueue.internal.node.SingleNodeFixture;
 import java.util.ArrayList;
@@ -307,6 +308,27 @@ class ClientServiceTest {
     }
 
     @Test
+    void responseNamesTheLeaderWithinATenthOfASecond() {
+        assertThat(call(BROWSE).server()).isEqualTo(new ServerInfo(CLUSTER, replica.id(), "", true));
+        replica.leaderless(true);
+        clock.advance(ofMillis(101));
+        assertThat(call(BROWSE).server()).isEqualTo(new ServerInfo(CLUSTER, "", "", false));
+    }
+
+    /** A client keeps receiving during a rolling upgrade. */
+    @ParameterizedTest
+    @CsvSource({"6, , false", "7, worker, false", "8, worker, true"})
+    void leaseLosesOnlyTheOptionsThatAMemberLacks(int level, String consumer, boolean trackedOnly) {
+        replica.formatLevel(level);
+        var lease = new Lease("q", 1, 0, 0, 7, "worker", false, 0, false, LEASE.pipelining(), true);
+
+        assertThat(call(at(0, 0, lease)).level()).isEqualTo(level);
+        assertThat(submitted)
+                .containsExactly(
+                        new Lease("q", 1, 0, 0, 7, consumer, false, 0, false, LEASE.pipelining(), trackedOnly));
+    }
+
+    @Test
     void listingsAreBounded() {
         given(new Command.SendAll("q", Collections.nCopies(5_000, body(1_024))));
 
@@ -341,6 +363,7 @@ class ClientServiceTest {
     void fetchesBeyondTheAllowanceOfARequestGetOneMessage() {
         given(new Command.SendAll("q", Collections.nCopies(5, body(1 << 20))));
         var take = new Command.Take("q", 10, CommandChecks.MAX_FETCH_BYTES);
+        assertThat(service.estimateBytes(at(0, 0, take))).isGreaterThanOrEqualTo(1 << 20);
         submitted.clear();
 
         call(at(0, 0, take, take, take));

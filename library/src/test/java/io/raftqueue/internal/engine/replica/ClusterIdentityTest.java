@@ -1,9 +1,11 @@
 package io.raftqueue.internal.engine.replica;
 
+import static io.raftqueue.internal.engine.replica.IsolatedCore.THIRD;
 import static io.raftqueue.internal.engine.replica.IsolatedCore.configuration;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.raftqueue.JoinOutcome;
 import io.raftqueue.MembershipException;
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.internal.engine.consensus.RaftMessage.AppendRequest;
@@ -18,7 +20,9 @@ import io.raftqueue.internal.engine.net.PeerMessage.AdminResponse;
 import io.raftqueue.internal.engine.net.PeerMessage.HelloResponse;
 import io.raftqueue.internal.engine.replica.status.PublishedStatus;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Tag;
@@ -255,5 +259,50 @@ class ClusterIdentityTest {
         assertThat(core.membership.cluster().awaitsOlderCluster()).isTrue();
         node.advance(core, 1_000);
         assertThat(core.membership.cluster().awaitsOlderCluster()).isFalse();
+    }
+
+    @Test
+    void newMemberStopsOnlyIfMostOthersUseTheOtherTransport() {
+        ReplicaCore core = node.start(new Begin.Members(List.of("node01=app1:3001", "node03=app3:3001")));
+        node.otherTransport = Set.of("app1:3001");
+        node.advance(core, 100);
+
+        node.otherTransport = Set.of("app1:3001", "app3:3001");
+        assertThatThrownBy(() -> node.tick(core)).hasMessageContaining("cluster at app1:3001, app3:3001 uses jgroups");
+    }
+
+    @Test
+    void emptyClusterRejectsAJoinerOnTheOtherTransportAndYieldsToAClusterOnIt() {
+        ReplicaCore core = node.start(new Begin.Bootstrap());
+        node.otherTransport = Set.of("app3:3001");
+        var join = new CompletableFuture<JoinOutcome>();
+        core.membership
+                .requests()
+                .add(Admin.Kind.JOIN, "node03", "app3:3001", false, join, Long.MAX_VALUE / 2, node.now);
+        node.advance(core, 6_000);
+        assertThatThrownBy(() -> join.getNow(null)).hasMessageContaining("and the node at app3:3001 does not");
+
+        node.claimed = true;
+        assertThatThrownBy(() -> node.tick(core)).hasMessageContaining("has a member at app2:3001 uses jgroups");
+    }
+
+    @Test
+    void messagesOfAnotherClusterOrForAnEarlierIncarnationHaveNoEffect() {
+        ReplicaCore core = node.start(new Begin.AwaitJoin());
+        node.receiveCommitted(core, IsolatedCore.threeVoters(1));
+        UUID other = new UUID(9, 9);
+        var time = new PeerMessage.WallClockTime(1);
+
+        for (var message : List.of(time, new PeerMessage.Presence(false), new PeerMessage.Damaged())) {
+            core.receive(new PeerMessage.Envelope(other, THIRD, "node03", "app3:3001", IsolatedCore.SELF, message));
+        }
+        for (var message : List.of(time, removalNotice())) {
+            core.receive(new PeerMessage.Envelope(IsolatedCore.CLUSTER, THIRD, "node03", "app3:3001", other, message));
+        }
+
+        assertThat(core.membership.health().isUp(THIRD, node.now)).isFalse();
+        assertThat(core.membership.damage().isVoterDamagedBesides(IsolatedCore.LEADER))
+                .isFalse();
+        assertThat(core.membership.joinProblem()).isNull();
     }
 }

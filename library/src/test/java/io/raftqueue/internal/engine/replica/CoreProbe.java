@@ -35,6 +35,10 @@ public final class CoreProbe {
         return replica.core.capacity.heap.inFlight().used();
     }
 
+    public static int unreadTakes(ReplicaFacade replica) {
+        return replica.core.snapshots.unread.messages(System.nanoTime()).size();
+    }
+
     public static ClockCheckpoint clockNote(ReplicaFacade replica) {
         return replica.core.wallClock.latest();
     }

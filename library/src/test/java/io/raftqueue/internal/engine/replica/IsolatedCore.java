@@ -66,6 +66,12 @@ public final class IsolatedCore {
     /** The address of each sent message. */
     final List<String> addresses = new ArrayList<>();
 
+    /** The addresses of the nodes that use the other transport. */
+    Set<String> otherTransport = Set.of();
+
+    /** Whether a cluster on the other transport takes this node for its member. */
+    boolean claimed;
+
     long now = 1;
     long membersChanged;
 
@@ -113,6 +119,16 @@ public final class IsolatedCore {
                     @Override
                     public int formatLevel(String raftAddress) {
                         return formatLevel;
+                    }
+
+                    @Override
+                    public boolean usesOtherTransport(String raftAddress) {
+                        return otherTransport.contains(raftAddress);
+                    }
+
+                    @Override
+                    public boolean pollClaim() {
+                        return claimed;
                     }
                 },
                 Runnable::run,

@@ -9,6 +9,7 @@ import io.raftqueue.NoLeaderException;
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.internal.engine.net.PeerMessage.Admin;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -89,7 +90,11 @@ class JoinRejectionsTest {
     void requestThatNoLeaderReceivedIsKnownToHaveFailed() {
         SimulatedMember waiting = scenario.nodes.join(new Begin.AwaitJoin());
 
-        var join = scenario.requestChange(waiting, Admin.Kind.JOIN, scenario.leader(), 1);
+        var joins = Stream.generate(() -> scenario.requestChange(waiting, Admin.Kind.JOIN, scenario.leader(), 1))
+                .limit(257)
+                .toList();
+        assertThatThrownBy(() -> joins.get(256).getNow(null)).hasMessageContaining("256 joins and removals already");
+        var join = joins.get(0);
         scenario.within(2, join::isDone);
 
         assertThatThrownBy(join::join).hasCauseInstanceOf(NoLeaderException.class);

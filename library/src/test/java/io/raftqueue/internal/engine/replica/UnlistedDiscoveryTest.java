@@ -57,6 +57,10 @@ class UnlistedDiscoveryTest {
 
         respond(core, 4, "app4:3001", IsolatedCore.CLUSTER, "node04");
         assertThat(recipients(Admin.class)).containsExactly("app4:3001");
+
+        node.advance(core, 6_000);
+        respond(core, 4, "app4:3001", IsolatedCore.CLUSTER, "");
+        assertThat(node.status(core).notReady().get(0)).contains("has no leader: start its members");
     }
 
     @Test

@@ -2,6 +2,7 @@ package io.raftqueue.internal.engine.replica;
 
 import static io.raftqueue.internal.engine.replica.Fleet.withStandbys;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
 
 import io.raftqueue.JoinOutcome;
 import io.raftqueue.NodeOptions.Begin;
@@ -188,6 +189,8 @@ class VoterScenariosTest {
                         "node3 was promoted, because node0 is closing",
                         "node0 was demoted, because it is closing",
                         "node0 was removed, because it has closed");
+        assertThat(fleet.voterStatus(fleet.node(3)).changes().get(2).time().toEpochMilli())
+                .isCloseTo(fleet.scenario.leader().core.env.wallMillis().getAsLong(), within(1_000L));
         assertThat(fleet.checkMessages()).isZero();
     }
 

@@ -18,6 +18,7 @@ import io.raftqueue.internal.engine.replica.BatchProcessor;
 import io.raftqueue.internal.engine.replica.ClockSample;
 import io.raftqueue.internal.engine.replica.CoreProbe;
 import io.raftqueue.internal.engine.replica.IsolatedCore;
+import io.raftqueue.internal.engine.replica.LoggedLines;
 import io.raftqueue.internal.engine.replica.ReplicaFacade;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
@@ -28,6 +29,8 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests how messages are sent, and when a peer counts as lost, which triggers an immediate election if it is the leader. */
 class ReplicaNetworkTest implements BatchProcessor {
@@ -69,8 +72,9 @@ class ReplicaNetworkTest implements BatchProcessor {
         network.deliverTo(core.inbox());
         network.sendThrough((PeerLinks) Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {PeerLinks.class}, (links, method, arguments) -> {
-                    paths.add(method.getName() + (Arrays.asList(arguments).contains(true) ? " bulk" : ""));
-                    return null;
+                    boolean bulk = arguments != null && Arrays.asList(arguments).contains(true);
+                    paths.add(method.getName() + (bulk ? " bulk" : ""));
+                    return method.getReturnType() == boolean.class ? true : null;
                 }));
         start();
         core.inbox().receive(PeerCodec.decode(ByteBuffer.wrap(firstEntries())));
@@ -86,6 +90,19 @@ class ReplicaNetworkTest implements BatchProcessor {
         send.accept(new UUID(9, 9), new PeerMessage.Hello("app1:3001"));
 
         assertThat(paths).containsExactly("send", "send bulk", "sendPresence", "sendInOrder", "sendToNonMember");
+        assertThat(List.of(network.usesOtherTransport("app1:3001"), network.pollClaim()))
+                .containsOnly(true);
+        assertThat(paths).endsWith("usesOtherTransport", "pollClaim");
+    }
+
+    /** Opens no socket. */
+    @ParameterizedTest
+    @CsvSource({"127.0.0.1:3001, 0", "0.0.0.0:3001, 1", ":3001, 1"})
+    void plaintextPortIsAWarningUnlessItIsOnLoopback(String bind, int warnings) {
+        try (var lines = new LoggedLines(PeerEndpoint.class)) {
+            PeerEndpoint.of(new HostPort("localhost", 3001), bind, null).warnIfExposed();
+            assertThat(lines.messages()).hasSize(warnings);
+        }
     }
 
     private static byte[] firstEntries() {

@@ -8,7 +8,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assumptions.assumeThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftqueue.MemberStatus;
 import io.raftqueue.MembershipException;
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.NodeFigure;
@@ -19,6 +18,7 @@ import io.raftqueue.NodeStatus;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueException;
+import io.raftqueue.Role;
 import io.raftqueue.StorageFullException;
 import io.raftqueue.TestNodes;
 import io.raftqueue.internal.base.heap.HeapBudget;
@@ -29,21 +29,28 @@ import io.raftqueue.internal.engine.replica.CoreProbe;
 import io.raftqueue.internal.engine.replica.LoggedLines;
 import io.raftqueue.internal.engine.replica.offline.BackupRestore;
 import io.raftqueue.internal.engine.replica.status.ShortageMonitor;
+import io.raftqueue.internal.model.backend.Incoming;
+import io.raftqueue.internal.model.backend.Waiters;
 import io.raftqueue.internal.model.backend.WorkerActivity;
+import io.raftqueue.internal.model.command.ClientCommand;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.CommandCodec;
 import io.raftqueue.internal.model.command.DeliveryCommand;
 import io.raftqueue.internal.model.command.MessageBody;
+import io.raftqueue.internal.model.command.Result;
 import io.raftqueue.internal.model.command.SendingCommand;
+import io.raftqueue.internal.model.command.Setting;
 import io.raftqueue.internal.node.TestTransport;
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.TestFiles;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -79,20 +86,17 @@ class RunningReplicaTest {
         return start(options(begin, false).withListeners(List.of(listeners)), Timing.DEFAULT, 0);
     }
 
-    /** Reads the option, because only a trace of the system calls or a power failure would show its effect. */
+    /** Reads the options, because only a trace, a power failure or a restored directory would show their effects. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void fsyncOptionReachesTheLog(boolean fsync) {
+    void optionsReachTheLogAndTheConsensusModule(boolean fsync) {
         try (var replica = start(options(new Begin.AwaitJoin(), fsync), Timing.DEFAULT, 0)) {
             assertThat(replica.stack.log.options().fsync()).isEqualTo(fsync);
-        }
-    }
-
-    /** The options of {@link TestNodes} have that watermark. */
-    @Test
-    void watermarkOfZeroIsNotReplacedByTheDefault() {
-        try (var replica = start(new Begin.AwaitJoin())) {
-            assertThat(replica.stack.log.options().watermarkBytes()).isZero();
+            assertThat(replica.stack.log.options().watermarkBytes()).isZero(); // as given, not the default
+            assertThat(replica.stack.log.options().tailCacheBytes())
+                    .isEqualTo(heap.limits().logTailCache());
+            assertThat(CoreProbe.environment(replica.core).consensus().earliestTerm())
+                    .isPositive();
         }
     }
 
@@ -108,23 +112,56 @@ class RunningReplicaTest {
     }
 
     @Test
-    void changesOfTheLeaderAndTheMembersAreReported() {
+    void eventsReachTheListenersWithTheirArguments() {
         List<String> events = new CopyOnWriteArrayList<>();
-        var listener = new NodeListener() {
-            @Override
-            public void leaderChanged(String leaderId, long term) {
-                events.add("leader " + leaderId);
-            }
-
-            @Override
-            public void membersChanged(List<MemberStatus> members) {
-                events.add("members " + members.stream().map(MemberStatus::id).toList());
-            }
-        };
+        var listener = (NodeListener) Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {NodeListener.class},
+                (proxy, method, arguments) -> events.add(method.getName() + " " + Arrays.toString(arguments)));
         try (var replica = start(new Begin.Standalone(), listener)) {
-            await().untilAsserted(() -> assertThat(events).contains("leader node01", "members [node01]"));
+            submit(replica, new Command.Configure("q", Map.of(Setting.MAX_MESSAGES, 1L)))
+                    .join();
+            submit(replica, new Command.Send("q", body("stored"))).join();
+            submit(replica, new Command.Send("q", body("refused"))).join();
 
+            long term = replica.status().term();
+            await().untilAsserted(() -> assertThat(events)
+                    .contains("leaderChanged [node01, " + term + "]", "queuesChanged null", "queueFull [q]")
+                    .anyMatch(
+                            event -> event.startsWith("roleChanged") && event.endsWith(Role.LEADER + ", " + term + "]"))
+                    .anyMatch(event -> event.startsWith("membersChanged") && event.contains("node01")));
             assertThat(replica.status().figures()).containsEntry(NodeFigure.LEADER_CHANGES.key(), 1.0);
+        }
+    }
+
+    @Test
+    void clientServiceLearnsOfSendsAndAppliedRequestsAndReleasesBodies() {
+        List<Incoming> announced = new CopyOnWriteArrayList<>();
+        try (var replica = start(new Begin.Standalone())) {
+            replica.offerEarlyLeases(new Waiters() {
+                @Override
+                public boolean hasWaiter(String queue) {
+                    return true;
+                }
+
+                @Override
+                public void leaseEarly(List<Incoming> incoming) {
+                    announced.addAll(incoming);
+                }
+            });
+            // A send is announced only while there is a leader.
+            await().untilAsserted(() -> {
+                submit(replica, new Command.Send("q", body("job"))).join();
+                assertThat(announced).map(Incoming::queue).contains("q");
+            });
+
+            Result taken = submit(replica, new ClientCommand(4, 1, 0, new Command.Take("q", 1)))
+                    .join();
+            assertThat(replica.hasApplied(4, 1).join()).isTrue();
+            assertThat(replica.hasApplied(4, 2).join()).isFalse();
+            replica.releaseBodies((Result.Taken) taken);
+            assertThat(CoreProbe.unreadTakes(replica.core)).isZero();
+            assertThat(replica.headerSizes()).isSameAs(replica.core.headerSizes());
         }
     }
 
