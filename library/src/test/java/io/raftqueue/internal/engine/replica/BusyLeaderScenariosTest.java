@@ -157,6 +157,7 @@ class BusyLeaderScenariosTest {
     @Test
     void busyLeaderDoesNotDelayFollowerWrites() {
         long baseline = awaitSoon(send(follower)::isDone);
+        assertThat(follower.status().latencies().get("commit").seconds()).isEqualTo(baseline / 1e9);
         makeLeaderBusy();
         CompletableFuture<Result> call = send(follower);
         advance(ONE_WAY);
@@ -220,7 +221,9 @@ class BusyLeaderScenariosTest {
         advance(SOON);
         var burst = Stream.generate(() -> send(follower)).limit(16).toList();
         awaitSoon(() -> burst.stream().allMatch(CompletableFuture::isDone));
-        assertThat(awaitSoon(send(follower)::isDone)).isBetween(baseline + MILLI, baseline + 2 * MILLI);
+        CompletableFuture<Result> single = send(follower);
+        assertThat(follower.core.awaitedCommands()).as("the rest of the burst").isEqualTo(15);
+        assertThat(awaitSoon(single::isDone)).isBetween(baseline + MILLI, baseline + 2 * MILLI);
         assertThat(awaitSoon(send(follower)::isDone)).isEqualTo(baseline);
     }
 

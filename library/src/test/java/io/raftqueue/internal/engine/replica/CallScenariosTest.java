@@ -3,6 +3,7 @@ package io.raftqueue.internal.engine.replica;
 import static io.raftqueue.internal.engine.replica.NodeScenario.QUEUE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.ClosedException;
 import io.raftqueue.internal.engine.replica.call.ClientSession.Submission;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.DeliveryCommand;
@@ -53,6 +54,18 @@ class CallScenariosTest {
         replica.submit(send(bytes));
 
         assertThat(((Result.Leased) scenario.awaitResult(lease.caller)).count()).isEqualTo(leased);
+    }
+
+    @Test
+    void closingFailsAnEarlyLeaseAReadAndASnapshot() {
+        Submission lease = call(new DeliveryCommand.Lease(QUEUE, 10, 0, 0, 7));
+        lease.trailsSends = true;
+        replica.submit(lease);
+        var open = List.of(lease.caller, node.read(10_000_000_000L), node.core.snapshots.take());
+
+        replica.failCalls(() -> new ClosedException("not applied"), "the node was closed");
+
+        assertThat(open).allSatisfy(call -> assertThat(call).isCompletedExceptionally());
     }
 
     private Submission send(int bytes) {

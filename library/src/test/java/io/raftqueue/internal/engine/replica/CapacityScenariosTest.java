@@ -14,6 +14,7 @@ import io.raftqueue.ErrorCause;
 import io.raftqueue.ErrorCode;
 import io.raftqueue.JoinOutcome;
 import io.raftqueue.MessageTooLargeException;
+import io.raftqueue.NodeFigure;
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.OverloadedException;
 import io.raftqueue.RaftQueueException;
@@ -399,6 +400,8 @@ class CapacityScenariosTest {
         scenario.leader().disk.capacity(100L * SPACE);
         scenario.advance(2);
 
+        assertThat(scenario.leader().status().figures().get(NodeFigure.BACKLOG_DISK_LIMIT_BYTES.key()))
+                .isBetween(0.9 * SPACE, 1.1 * SPACE);
         assertThat(refusal(new Command.Send("q", body(SPACE / 100 * 98)))).isInstanceOf(StorageFullException.class);
     }
 
@@ -409,6 +412,16 @@ class CapacityScenariosTest {
         scenario.advance(2);
 
         assertThat(refusal(new Command.Send("q", body(SPACE / 100 * 98)))).isNull();
+    }
+
+    @Test
+    void leaderBelowTheWatermarkHandsOverToAFollowerAboveIt() {
+        useSmallDisks();
+        List<SimulatedMember> followers = scenario.followers();
+
+        List.of(scenario.leader(), followers.get(0)).forEach(member -> member.disk.capacity(WATERMARK));
+
+        scenario.within(5, followers.get(1)::leads); // too soon for a detour via the other follower
     }
 
     /** The retry waits until the member has caught up, and the client's next command overtakes it. */

@@ -195,6 +195,21 @@ class ForwardedBatchesTest {
     }
 
     @Test
+    void heapLimitsTheUncommittedAndTheQueuedBatches() {
+        node.heapBytes = 8 << 20;
+        node.disk = new SimulatedDisk();
+        core = leader();
+        members(A);
+        long limit = core.env.heap().limits().forwardedBatches();
+
+        for (int serial = 1; serial <= 6; serial++) {
+            forward(A, 1, serial, new Command.Send("q", Bodies.zeros((int) (0.4 * limit))));
+        }
+
+        assertThat(appended()).as("three at once, and two from the queue").hasSize(5);
+    }
+
+    @Test
     void newEpochResetsSerialAndStaleEpochIsLeftToStateMachine() {
         forward(A, 1, 1);
         forward(A, 2, 1);

@@ -51,6 +51,7 @@ public final class IsolatedCore {
     int formatLevel = CommandCodec.LEVEL;
 
     int segmentBytes = 4096;
+    long heapBytes = 1L << 40;
 
     /** Runs the fsyncs that the Raft thread leaves to another thread. */
     Executor fsyncs = Runnable::run;
@@ -132,7 +133,7 @@ public final class IsolatedCore {
                     }
                 },
                 changes -> {},
-                new HeapBudget(1L << 40));
+                new HeapBudget(heapBytes));
     }
 
     void advance(ReplicaCore core, int millis) {
@@ -149,10 +150,12 @@ public final class IsolatedCore {
     }
 
     void receiveFromLeader(ReplicaCore core, RaftMessage message) {
-        receive(
-                core,
-                new PeerMessage.Consensus(
-                        new io.raftqueue.internal.engine.consensus.Envelope(CLUSTER, LEADER, SELF, message)));
+        receive(core, fromLeader(message));
+    }
+
+    static PeerMessage fromLeader(RaftMessage message) {
+        return new PeerMessage.Consensus(
+                new io.raftqueue.internal.engine.consensus.Envelope(CLUSTER, LEADER, SELF, message));
     }
 
     /** Delivers entries of the leader's first term, which follow the last one delivered, and commits them. */

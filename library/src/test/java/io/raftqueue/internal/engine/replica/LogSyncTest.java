@@ -94,14 +94,23 @@ class LogSyncTest {
     /** The thread that writes a snapshot fsyncs the log too, if the state is ahead of the disk. */
     @Test
     void entryThatAnotherThreadMadeDurableIsAcknowledged() {
-        core.received(
-                IsolatedCore.LEADER,
-                new PeerMessage.Consensus(new io.raftqueue.internal.engine.consensus.Envelope(
-                        IsolatedCore.CLUSTER, IsolatedCore.LEADER, IsolatedCore.SELF, append(2))));
+        core.received(IsolatedCore.LEADER, IsolatedCore.fromLeader(append(2)));
         core.log.sync();
 
         node.endOfBatch(core);
 
         assertThat(acknowledged()).isEqualTo(2);
+    }
+
+    @Test
+    void groupCommitWaitsByTheShorterOfTheLastTwoFsyncs() {
+        for (long index = 2; index <= 4; index++) {
+            long nanos = index * IsolatedCore.MILLI;
+            node.receiveFromLeader(core, append(index));
+            node.disk.fsyncLatency(() -> node.now += nanos);
+            fsyncs.remove().run();
+        }
+
+        assertThat(new CoreSessionHost(core).fsyncNanos()).isEqualTo(3 * IsolatedCore.MILLI);
     }
 }

@@ -8,6 +8,8 @@ import io.raftqueue.internal.model.command.DeliveryCommand;
 import io.raftqueue.internal.model.command.Result;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** To a node, the sleep of its machine is a forward step of the wall clock alone. */
 @Tag("deterministic")
@@ -71,11 +73,18 @@ class MachineSleepTest {
         assertThat(scenario.take("reports", 10)).isZero();
     }
 
-    @Test
-    void correctionOfASlowClockHasNoEffect() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void correctionOfASlowClockHasNoEffect(boolean resetByAReboot) {
         send("reports", HOUR, -1);
 
-        stepClock(-8 * HOUR, 15);
+        scenario.advance(1);
+        SimulatedMember node = scenario.leader();
+        node.wallClockOffset -= 8 * HOUR;
+        if (resetByAReboot) {
+            scenario.nodes.restart(node);
+        }
+        scenario.advance(15);
         stepClock(8 * HOUR, 15);
 
         assertThat(scenario.take("reports", 10)).isZero();

@@ -38,7 +38,7 @@ class PublishingWorkTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("gate")
     void copiesCountTowardsATurnOfTheRaftThreadAndTowardsTheNextSnapshot() {
         List<List<Command>> batches = new ArrayList<>(List.of(List.of(subscribe("t", 100))));
         batches.addAll(Collections.nCopies(22, List.of(new Command.SendAll("t", Collections.nCopies(1_000, TINY)))));

@@ -3,11 +3,13 @@ package io.raftqueue.internal.engine.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.ErrorCode;
+import io.raftqueue.MemberStatus;
 import io.raftqueue.NodeFigure;
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.Role;
 import io.raftqueue.internal.engine.consensus.Entry;
+import io.raftqueue.internal.engine.consensus.InternalEntryCodec;
 import io.raftqueue.internal.engine.consensus.RaftMessage.AppendRequest;
 import io.raftqueue.internal.engine.consensus.RaftMessage.AppendResponse;
 import io.raftqueue.internal.engine.consensus.RaftMessage.Heartbeat;
@@ -22,6 +24,7 @@ import io.raftqueue.internal.engine.net.PeerMessage;
 import io.raftqueue.internal.engine.net.PeerMessage.HelloResponse;
 import io.raftqueue.internal.engine.replica.status.PublishedStatus;
 import io.raftqueue.internal.model.command.ReplicatedQueueStats;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
@@ -257,6 +260,46 @@ class ReadinessTest {
         assertThat(figure.apply(NodeFigure.QUEUES_LIMIT)).isEqualTo(ReplicatedQueueStats.MAX_QUEUES);
         assertThat(status.latencies().get("commit").count()).isPositive();
         assertThat(status.latencies().get("fsync").count()).isPositive();
+        assertThat(status.stats()).containsEntry("queue_depth", "4").containsEntry("fsm_pending", "0");
+    }
+
+    private static Entry noOp(long index, long term) {
+        return new Entry(index, term, true, 0, InternalEntryCodec.noOp());
+    }
+
+    /** All numbers differ, so that no field can be filled from another's source. */
+    @Test
+    void statusReportsEachIndexTermAndMember() {
+        ReplicaCore core = voter();
+        node.receiveCommitted(core, noOp(3, 1));
+        var unused = core.snapshots.take();
+        node.runDiskTasks();
+        node.receiveCommitted(core, noOp(4, 1));
+        node.now += 7 * IsolatedCore.MILLI;
+        var unapplied = new AppendRequest(9, 4, 1, 5, 0, List.of(noOp(5, 8), noOp(6, 8)));
+        core.received(IsolatedCore.LEADER, IsolatedCore.fromLeader(unapplied));
+
+        NodeStatus status = node.status(core);
+
+        assertThat(List.of(status.appliedIndex(), status.commitIndex(), status.lastLogIndex(), status.term()))
+                .containsExactly(4L, 5L, 6L, 9L);
+        assertThat(status.stats())
+                .containsEntry("last_snapshot_term", "1")
+                .containsEntry("latest_configuration_index", "2")
+                .containsEntry("last_snapshot_index", "3")
+                .containsEntry("applied_index", "4")
+                .containsEntry("commit_index", "5")
+                .containsEntry("last_log_index", "6")
+                .containsEntry("last_contact", "7ms")
+                .containsEntry("last_log_term", "8")
+                .containsEntry("leader_raft_address", "app1:3001")
+                .containsEntry("leader_http_address", "");
+        assertThat(status.members())
+                .containsExactly(
+                        new MemberStatus(
+                                "node01", "app1:3001", "", Role.LEADER, true, false, true, -1, Duration.ofMillis(7)),
+                        new MemberStatus(
+                                "node02", "app2:3001", "", Role.FOLLOWER, true, true, true, -1, Duration.ZERO));
     }
 
     @Test

@@ -79,6 +79,7 @@ class RecoveryScenariosTest {
         startSurvivor();
 
         assertThat(depth(survivor)).isEqualTo(SENT);
+        assertThat(survivor.core.stateWatcher.of(NodeScenario.QUEUE).nextId()).isGreaterThan(last + 1_000_000);
         assertThat(send(survivor)).isGreaterThan(last + 1_000_000);
         assertThat(survivor.core.consensus.configuration().members()).hasSize(1);
     }

@@ -19,6 +19,7 @@ import io.raftqueue.internal.model.command.DeliveryCommand;
 import io.raftqueue.internal.model.command.MessageBody;
 import io.raftqueue.internal.model.command.MessageCodec;
 import io.raftqueue.internal.model.command.Result;
+import io.raftqueue.internal.model.spi.RepairFigures;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -213,8 +214,8 @@ class RepairScenariosTest {
         scenario.advance(1);
         String damaged = "snapshot-%012d.snap".formatted(follower.core.log.lastIndex());
         follower.disk.flip(damaged, 80, 1);
-
         scenario.within(30, () -> !follower.disk.list().contains(damaged));
+        assertThat(follower.status().figures()).containsEntry(RepairFigures.FINDINGS, 1.0);
         scenario.nodes.crash(follower, true);
         follower.start();
         assertHeals(follower);
@@ -257,10 +258,13 @@ class RepairScenariosTest {
     @Test
     void aSingleMemberRunsUntilACallNeedsADamagedMessage() {
         startFilled(1);
+        leader.wallClockOffset = 1_000_000;
         flip(leader, 3);
         awaitDamage(leader);
         scenario.advance(5);
         assertThat(leader.core.log.damage().status().bodies()).isOne();
+        assertThat(leader.status().figures().get(RepairFigures.VERIFIED_SECONDS))
+                .isBetween(1_000.0, 1_100.0);
 
         scenario.nodes.toleratesStops = true;
         var taken = (Result.Taken) scenario.apply(leader, new Command.Take(QUEUE, 3), 5);

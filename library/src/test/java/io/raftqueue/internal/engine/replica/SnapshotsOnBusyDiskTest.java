@@ -82,12 +82,20 @@ class SnapshotsOnBusyDiskTest {
         scenario.apply(sendCopies(
                 "default", 300, new SendingCommand.OutgoingMessage(ReplicasFixture.body("a"), 1_000_000, -1)));
 
+        node.core.images.hash((hash, failure) -> {});
         for (int i = 0; i < 100; i++) {
             scenario.within(10, node.core.snapshots.take()::isDone);
             scenario.apply(timedSend("default", 1_000_000, -1));
         }
 
         assertThat(node.core.stateWatcher.of("default").deliveries().delayed()).isEqualTo(400);
+
+        var unused = node.core.images.open(); // copies count for as long as any image is open
+        for (int i = 0; i < 100 && !node.core.images.exhaustHeap(); i++) {
+            node.core.images.hash((hash, failure) -> {});
+            scenario.apply(timedSend("default", 1_000_000, -1));
+        }
+        assertThat(node.core.images.exhaustHeap()).isTrue();
     }
 
     private void restartWithSmallHeap() {

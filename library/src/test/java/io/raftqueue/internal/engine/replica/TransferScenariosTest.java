@@ -319,5 +319,10 @@ class TransferScenariosTest {
         Map<String, Double> figures = leader.status().figures();
         assertThat(figures).containsEntry(NodeFigure.TRANSFERS.key(), 1.0);
         assertThat(figures.get(NodeFigure.TRANSFER_BYTES.key())).isGreaterThan(BIG);
+
+        for (SimulatedMember closing : List.of(leader, lagging)) {
+            new ReplicaFacade(closing.core).closeTransfers();
+            assertThat(closing.core.transfers.isActive()).isFalse();
+        }
     }
 }

@@ -3,7 +3,6 @@ package io.raftqueue.internal.engine.replica;
 import static io.raftqueue.internal.engine.replica.Failures.failureOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftqueue.ClosedException;
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.internal.engine.consensus.Entry;
@@ -168,12 +167,14 @@ class VersionGateTest {
     /** With a member down, only the log shows which level the cluster has reached. */
     @Test
     void replayAfterARestartDoesNotUseUpTheGracePeriod() {
+        assertThat(facade.assumedFormatLevel()).isEqualTo(CommandCodec.LEVEL_1);
         node.disk = node.disk.killed();
         start();
         node.receiveFromLeader(core, new AppendRequest(1, 1, 1, 2, 0, List.of()));
         gated("a", 30_000);
         plain("b", 30_000);
         advance(5_000);
+        assertThat(facade.assumedFormatLevel()).as("during the replay").isEqualTo(CommandCodec.LEVEL);
 
         var batch = new CommandBatch(CommandCodec.LEVEL, IsolatedCore.LEADER, 1, 1, List.of(new Command.Purge("x")));
         var entry = new Entry(2, 1, false, 0, CommandCodec.encode(batch));
@@ -412,13 +413,5 @@ class VersionGateTest {
         plain("b", 10_000);
         session.pump(now);
         assertThat(sent).containsExactly("b");
-    }
-
-    @Test
-    void closingFailsAWaitingCommand() {
-        var send = gated("a", 10_000);
-        advance(20);
-        session.close(() -> new ClosedException("not applied"), "closed");
-        assertThat(failureOf(send)).isInstanceOf(ClosedException.class);
     }
 }

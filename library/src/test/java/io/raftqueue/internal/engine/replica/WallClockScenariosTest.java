@@ -13,6 +13,7 @@ import io.raftqueue.internal.model.command.SendingCommand;
 import io.raftqueue.internal.model.command.Setting;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -61,6 +62,13 @@ class WallClockScenariosTest {
         scenario.advance(1);
         restartAllAfter(20);
         assertThat(taken()).as("expired meanwhile").isZero();
+
+        var replica = new ReplicaFacade(scenario.leader().core);
+        long skippedTo = replica.core.wallClock.millis() + 60_000;
+        replica.skipTimeTo(skippedTo);
+        assertThat(replica.messages(NodeScenario.QUEUE, Set.of(), 0, 1).clusterTime())
+                .as("skips and listings count the outages once")
+                .isEqualTo(skippedTo);
     }
 
     @Test
