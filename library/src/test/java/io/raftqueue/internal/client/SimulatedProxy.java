@@ -22,6 +22,7 @@ final class SimulatedProxy {
         private final Consumer<ProtocolResponse> then;
         private int node;
         private CompletableFuture<Void> disconnected = new CompletableFuture<>();
+        private boolean arrived;
         private boolean answered;
         boolean downloading;
 
@@ -66,7 +67,10 @@ final class SimulatedProxy {
         var request = new Request(content, then);
         request.node = picksForEachRequest || idle.isEmpty() ? pick(NONE) : idle.pop();
         open.add(request);
-        world.overTheLink(() -> forward(request));
+        world.overTheLink(() -> {
+            request.arrived = true;
+            forward(request);
+        });
         world.after(content.waitMillis() + TIMEOUT_MILLIS, () -> {
             if (open.contains(request) && !request.downloading) {
                 failOver();
@@ -89,7 +93,8 @@ final class SimulatedProxy {
     }
 
     private void forward(Request request) {
-        if (request.node == lost || !open.contains(request)) {
+        // One that is still on the link is forwarded when it arrives: a proxy has only one copy open at a time.
+        if (!request.arrived || request.node == lost || !open.contains(request)) {
             return;
         }
         CompletableFuture<Void> disconnected = new CompletableFuture<>();
