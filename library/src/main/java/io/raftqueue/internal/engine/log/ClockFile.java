@@ -48,7 +48,8 @@ final class ClockFile implements AutoCloseable {
         if (file.size() < BYTES) {
             return null;
         }
-        ByteBuffer b = Rereads.confirmed(file, 0, BYTES);
+        ByteBuffer b = ByteBuffer.allocate(BYTES);
+        Rereads.confirmed(file, b, 0);
         boolean valid = b.getInt(0) == MAGIC && b.getInt(CHECKSUM_OFFSET) == checksum.of(b.array(), 0, CHECKSUM_OFFSET);
         return valid ? new ClockCheckpoint(b.getLong(4), b.getLong(12), b.getLong(20), b.get(28) == 1) : null;
     }

@@ -274,7 +274,8 @@ public final class DataDirectory implements AutoCloseable {
         }
         String line;
         try (DiskFile file = disk.open(FORMAT_FILE)) {
-            ByteBuffer b = Rereads.confirmed(file, 0, (int) Math.min(MAX_FORMAT_LINE_LENGTH, file.size()));
+            ByteBuffer b = ByteBuffer.allocate((int) Math.min(MAX_FORMAT_LINE_LENGTH, file.size()));
+            Rereads.confirmed(file, b, 0);
             line = new String(b.array(), StandardCharsets.US_ASCII).strip();
         }
         int format = FORMAT_LINE.matcher(line).matches() ? Integer.parseInt(line.substring(FORMAT_PREFIX.length())) : 0;

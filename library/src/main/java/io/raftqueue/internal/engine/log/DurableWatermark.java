@@ -58,7 +58,8 @@ final class DurableWatermark implements AutoCloseable {
         if (file.size() < BYTES) {
             return 0;
         }
-        ByteBuffer b = Rereads.confirmed(file, 0, (int) Math.min(TOTAL_BYTES, file.size()));
+        ByteBuffer b = ByteBuffer.allocate((int) Math.min(TOTAL_BYTES, file.size()));
+        Rereads.confirmed(file, b, 0);
         storedCommitted = readCommitted(b.array(), generation);
         committed = storedCommitted;
         boolean valid = b.getInt(0) == MAGIC && b.getInt(CHECKSUM_OFFSET) == checksum.of(b.array(), 0, CHECKSUM_OFFSET);

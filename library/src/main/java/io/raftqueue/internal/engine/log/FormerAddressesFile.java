@@ -26,7 +26,8 @@ final class FormerAddressesFile {
             return Set.of();
         }
         try (DiskFile file = disk.open(NAME)) {
-            ByteBuffer bytes = Rereads.confirmed(file, 0, (int) Math.min(MAX_BYTES, file.size()));
+            ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(MAX_BYTES, file.size()));
+            Rereads.confirmed(file, bytes, 0);
             String text = new String(bytes.array(), StandardCharsets.UTF_8);
             Set<String> addresses = text.lines().skip(1).collect(Collectors.toSet());
             if (!text.equals(format(addresses))) {

@@ -4,6 +4,7 @@ import io.raftqueue.internal.engine.log.disk.DiskDirectory;
 import io.raftqueue.internal.engine.log.disk.DiskFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.UUID;
 
 /**
@@ -104,7 +105,8 @@ final class SegmentHeader {
         if (size < BYTES) {
             throw corruption(disk, file, 0, "it has " + size + " bytes, fewer than a segment's header");
         }
-        ByteBuffer b = Rereads.confirmed(file, 0, BYTES);
+        ByteBuffer b = ByteBuffer.allocate(BYTES);
+        Rereads.confirmed(file, b, 0);
         if (b.getLong(0) != MAGIC) {
             throw corruption(disk, file, 0, "it does not begin as a segment does");
         }
@@ -116,7 +118,7 @@ final class SegmentHeader {
         if (!owner.equals(incarnation)) {
             throw corruption(disk, file, 16, "it belongs to data directory " + owner + ", this one is " + incarnation);
         }
-        if (b.getInt(CHECKSUM_OFFSET) != checksum.of(b.array(), 0, CHECKSUM_OFFSET)) {
+        if (b.getInt(CHECKSUM_OFFSET) != checksum.of(Arrays.copyOf(b.array(), CHECKSUM_OFFSET), 0, CHECKSUM_OFFSET)) {
             throw corruption(disk, file, 0, "the checksum of its header does not match");
         }
         if (b.getInt(12) != kind.code || b.getLong(32) != sequenceOf(kind, file.name(), SUFFIX)) {
