@@ -28,7 +28,9 @@ class JobProgressTest extends SingleNodeTestBase {
     void progressThatAnOlderMemberCannotStoreIsLoggedAndWrittenAfterItsUpgrade() throws Exception {
         replica.formatLevel(CommandCodec.LEVEL_9);
         long id = queue.send("export");
+        clock.skip(Duration.ofHours(1));
         Delivery<String> job = queue.lease();
+        assertThat(job.leaseRemaining()).hasSeconds(30);
 
         try (var log = new LoggedLines(ProgressWriters.class)) {
             job.progress(1);

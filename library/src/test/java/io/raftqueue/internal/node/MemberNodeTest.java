@@ -24,6 +24,7 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.Role;
 import io.raftqueue.SendOptions;
 import io.raftqueue.Settlement;
+import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.http.Loopback;
@@ -36,6 +37,8 @@ import io.raftqueue.internal.model.backend.WorkerActivity;
 import io.raftqueue.internal.model.command.AckWithResults;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.CommandCodec;
+import io.raftqueue.internal.model.command.DeliveryCommand.Lease;
+import io.raftqueue.internal.model.command.DeliveryCommand.Pipelining;
 import io.raftqueue.internal.model.command.QueueUsage;
 import io.raftqueue.internal.model.command.ReplicatedQueueStats;
 import io.raftqueue.internal.model.command.Result;
@@ -56,12 +59,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import javax.management.ObjectName;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a member passes to its replica, and what it makes of the replica's reports. */
 @Timeout(60)
@@ -74,11 +79,15 @@ class MemberNodeTest {
     private final HeapBudget heap = new HeapBudget(64 << 20);
     private final List<String> transfers = new CopyOnWriteArrayList<>();
     private final List<Duration> timeouts = new CopyOnWriteArrayList<>();
+    private final List<Duration> readTimeouts = new CopyOnWriteArrayList<>();
+    private final List<Lease> leases = new CopyOnWriteArrayList<>();
+    private volatile boolean closingAnnounced;
+    private volatile boolean acksJoined;
     private volatile VoterStatus voterStatus = VoterStatus.NONE;
     private InMemoryReplica replica;
     private Supplier<WorkerActivity> workers;
 
-    @AutoClose
+    @AutoClose("crash") // after a failure, closing could wait forever for the clock
     private final MemberNode node = MemberNode.withBackend(SingleNodeFixture.options(100), clock, this::open);
 
     private final RaftQueue<String> queue = node.queue("orders", PayloadCodec.string());
@@ -88,7 +97,27 @@ class MemberNodeTest {
             @Override
             public CompletableFuture<Result> submit(Command command, long deadlineNanos, Consumer<Result> late) {
                 timeouts.add(Duration.ofNanos(deadlineNanos - clock.nanoTime()));
+                if (command instanceof Lease lease) {
+                    leases.add(lease);
+                }
                 return super.submit(command, deadlineNanos, late);
+            }
+
+            @Override
+            public CompletableFuture<Void> readBarrier(long deadlineNanos) {
+                readTimeouts.add(Duration.ofNanos(deadlineNanos - clock.nanoTime()));
+                return super.readBarrier(deadlineNanos);
+            }
+
+            @Override
+            public void joinAcks(Runnable submissions) {
+                acksJoined = true;
+                submissions.run();
+            }
+
+            @Override
+            public void announceClosing() {
+                closingAnnounced = true;
             }
 
             @Override
@@ -217,8 +246,83 @@ class MemberNodeTest {
         node.configureQueue("orders", settings -> settings.maxMessages(8), ofSeconds(8))
                 .join();
         node.deleteQueue("orders", ofSeconds(9)).join();
+        node.changeSettings("orders", Map.of("lease", "1h"), ofSeconds(10)).join();
+        node.sendAtomicallyAs(queue.withTimeout(ofSeconds(11)), sends -> sends.send(queue, "d"))
+                .join();
+        queue.withTimeout(ofSeconds(12)).leaseAsync(HOUR).join().progress(1);
 
-        assertThat(timeouts).map(Duration::toSeconds).containsExactly(5L, 5L, 6L, 7L, 8L, 9L);
+        assertThat(timeouts).map(Duration::toSeconds).containsExactly(5L, 5L, 6L, 7L, 8L, 9L, 10L, 11L, 12L, 12L);
+    }
+
+    @Test
+    void eachReadHasTheTimeoutOfItsHandle() {
+        assertThat(queue.withTimeout(ofSeconds(6)).size()).isZero();
+        assertThat(queue.withTimeout(ofSeconds(7)).poll()).isNull();
+        assertThat(queue.withTimeout(ofSeconds(8)).tenants(1)).isEmpty();
+        assertThat(queue.withTimeout(ofSeconds(9)).progress(1, String.class)).isNull();
+
+        assertThat(readTimeouts).map(Duration::toSeconds).containsExactly(6L, 7L, 8L, 9L);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2, 3, 4, 5})
+    void eachViewOfAHandleKeepsWhatTheOthersHaveSet(int first) {
+        List<UnaryOperator<RaftQueue<String>>> views = List.of(
+                RaftQueue::pipelined,
+                handle -> handle.withTimeout(ofSeconds(6)),
+                handle -> node.withWorkerLease(handle, HOUR),
+                handle -> node.withConsumer(handle, "mailer"),
+                handle -> node.numbered(handle, 7, 1),
+                node::withInlineCallbacks);
+        RaftQueue<String> view = queue;
+        for (int i = 0; i < views.size(); i++) {
+            view = views.get((first + i) % views.size()).apply(view);
+        }
+        view.send("job");
+        view.subscribe(2, delivery -> {});
+        await().until(() -> node.queueStats("orders").acked() == 1);
+
+        assertThat(leases.get(0))
+                .extracting(Lease::max, Lease::pipelining, Lease::leaseMillis, Lease::consumer)
+                .containsExactly(2, new Pipelining(1, false), HOUR.toMillis(), "mailer");
+        assertThat(timeouts).containsOnly(ofSeconds(6));
+        assertThat(replica.hasApplied(7, 1).join()).isTrue();
+    }
+
+    @Test
+    void workersShareASixteenthOfTheHeapForTheirPrefetch() {
+        node.queue("idle", PayloadCodec.string()).subscribe(1, delivery -> {});
+        queue.subscribe(WorkerOptions.of(1).prefetch(1_000), delivery -> {});
+        queue.sendAll(List.of("a", "b"), payload -> SendOptions.none().header("padding", "x".repeat(20_000)));
+        await().until(() -> node.queueStats("orders").acked() == 2);
+
+        assertThat(leases.get(0).max())
+                .as("before the queue's limits are known")
+                .isOne();
+        assertThat(leases.get(1).max() * 20_000).isBetween(3 << 19, 2 << 20);
+    }
+
+    @Test
+    void leaseTravelsWithTheAckThatUnblocksABackloggedGroup() {
+        queue.sendAll(
+                Collections.nCopies(110, "m"), payload -> SendOptions.none().group("g"));
+        queue.subscribe(1, delivery -> replica.hold());
+
+        await("an ack and a lease").until(() -> replica.heldCommands() == 2);
+        assertThat(acksJoined).isTrue();
+    }
+
+    @Test
+    void deliveryDoesNotRelyOnWhatAnOlderMemberLacks() throws Exception {
+        queue.send("job");
+        queue.lease().nack(Duration.ZERO);
+        var job = (LeasedMessage<String>) queue.lease();
+        assertThat(job.expirations()).as("presumed, if none are reported").isOne();
+        assertThat(job.canBeDeferred()).isTrue();
+
+        replica.formatLevel(CommandCodec.LEVEL_8);
+        assertThat(job.canBeDeferred()).isFalse();
+        assertThatThrownBy(() -> job.release(HOUR)).hasMessageContaining("can postpone messages (0.5.0)");
     }
 
     @Test
@@ -310,22 +414,32 @@ class MemberNodeTest {
     }
 
     /** Closing voters keep running for a member whose workers still have to acknowledge. */
-    @Test
-    void replicaLearnsThatAWorkerHoldsALease() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void replicaLearnsThatAWorkerHoldsALeaseAndHowLongItDrains(boolean closedByItsQueue) {
         assertThat(workers.get()).isEqualTo(WorkerActivity.IDLE);
         var started = new CompletableFuture<Void>();
         var mayFinish = new CompletableFuture<Void>();
-        queue.send("job");
-        queue.subscribe(1, delivery -> {
+        RaftQueue<String> owner = ReplicatedNode.owningQueue(node, "orders", PayloadCodec.string());
+        owner.send("job");
+        owner.subscribe(WorkerOptions.of(1).drain(ofSeconds(7)), delivery -> {
             started.complete(null);
             mayFinish.join();
         });
         started.join();
 
-        WorkerActivity activity = workers.get();
-        mayFinish.complete(null);
-
-        assertThat(activity.holdsLeases()).isTrue();
+        try {
+            assertThat(workers.get()).isEqualTo(new WorkerActivity(true, 0));
+            var unused = SingleNodeFixture.closeOnNewThread(closedByItsQueue ? owner : node);
+            clock.awaitDeadlineIn(ofSeconds(7));
+            clock.advance(ofSeconds(3));
+            assertThat(closingAnnounced).isTrue();
+            assertThat(workers.get())
+                    .as("4 s of the drain, and 2 s after the interrupt")
+                    .isEqualTo(new WorkerActivity(false, ofSeconds(6).toNanos()));
+        } finally {
+            mayFinish.complete(null);
+        }
     }
 
     @Test

@@ -61,6 +61,7 @@ class PipeliningTest {
     void aNackReleasesTheRestOfItsRun(AccessMode mode, int groups) throws InterruptedException {
         try (var fixture = new SingleNodeFixture(mode)) {
             RaftQueue<String> queue = fixture.queue().pipelined();
+            assertThat(fixture.queue().lease(Duration.ZERO)).isNull(); // leaves a wait queue without runs
             send(queue, 5, groups);
             List<Delivery<String>> run = queue.lease(5, LONG).all();
             assertThat(run).map(Delivery::payload).containsExactly("0", "1", "2", "3", "4");

@@ -400,6 +400,10 @@ class ReplicatedQueueTest extends AccessModesTestBase {
         assertThat(stats.taken()).isEqualTo(1);
         assertThat(stats.settings()).isEqualTo(QueueSettings.DEFAULTS);
         assertThat(fixture.node.queueStats("nowhere")).isNull();
+
+        queue.pollAsync(1, LONG).join().putBack().join();
+        queue.purge();
+        assertThat(stats()).extracting(QueueStats::putBack, QueueStats::purged).containsExactly(1L, 2L);
     }
 
     @Test

@@ -295,7 +295,9 @@ class WorkerResilienceTest {
         };
         try (Worker worker = queue.subscribe(WorkerOptions.of(8).prefetch(100), delivery -> {
             handlers.put(delivery.id(), Thread.currentThread());
-            var unused = mails.sendAsync("shipped");
+            var unused = delivery.id() % 2 == 0
+                    ? mails.sendAsync("shipped")
+                    : node.sendAtomicallyAsync(sends -> sends.send(mails, "shipped"));
         })) {
             awaitAcked(200);
             await().until(() -> worker.running() == 0);

@@ -10,6 +10,7 @@ import static org.awaitility.Awaitility.await;
 import io.raftqueue.Delivery;
 import io.raftqueue.Handler;
 import io.raftqueue.MessageState;
+import io.raftqueue.NotAllowedException;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.SendOptions;
 import io.raftqueue.StaleDeliveryException;
@@ -30,6 +31,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -48,6 +50,9 @@ class WorkerTimingTest {
     private final CompletableFuture<Delivery<String>> started = new CompletableFuture<>();
     private final CountDownLatch finish = new CountDownLatch(1);
     private final CompletableFuture<Boolean> interrupted = new CompletableFuture<>();
+
+    @AutoClose
+    private final LoggedLines log = new LoggedLines("io.raftqueue.internal.node.worker.HandlingWorker");
 
     @AfterEach
     void close() {
@@ -69,6 +74,10 @@ class WorkerTimingTest {
         });
         await().until(started::isDone);
         return worker;
+    }
+
+    private void awaitWarning(String text) {
+        await().untilAsserted(() -> assertThat(log.messages()).anyMatch(line -> line.contains(text)));
     }
 
     private long acked() {
@@ -112,6 +121,7 @@ class WorkerTimingTest {
         assertThat(started.join().payload()).isEqualTo("new");
         assertThat(queue.find(1).state()).isEqualTo(MessageState.DELAYED);
         assertThat(queue.find(1).deliveryCount()).isEqualTo(2);
+        awaitWarning("queue orders may leave handlers idle: message 1 has to wait");
     }
 
     /** Lets a handler outlast {@code maxRun} and its lease, and go on when another consumer has its message. */
@@ -185,6 +195,7 @@ class WorkerTimingTest {
 
         assertThat(acked()).isZero();
         redelivery.ack();
+        awaitWarning("message 1 of queue orders was handled, and may be handled again");
     }
 
     @ParameterizedTest
@@ -232,6 +243,7 @@ class WorkerTimingTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void anExtendedLeaseCountsFromTheRequest(boolean byHandler) {
+        clock.skip(Duration.ofHours(1)); // separates the time of leases from that of timeouts
         queue.configure(settings -> settings.lease(ofSeconds(2)));
         startHandler(WorkerOptions.of(1));
         Delivery<String> delivery = started.join();
@@ -296,6 +308,27 @@ class WorkerTimingTest {
     }
 
     @Test
+    void forbiddenLeaseIsLoggedAndRetriedAfterTwoSeconds() {
+        queue.send("secret");
+        replica.rejection = new NotAllowedException("unknown token");
+        queue.subscribe(1, started::complete);
+
+        clock.awaitDeadlineIn(ofSeconds(2));
+        awaitWarning("cannot receive messages, and will retry: unknown token");
+    }
+
+    @Test
+    void handlerLearnsOfItsCancellationFromTheNextExtension() {
+        startHandler(WorkerOptions.of(1));
+        queue.cancel(1);
+
+        await().until(() -> {
+            clock.advance(ofSeconds(11));
+            return started.join().isCancelled();
+        });
+    }
+
+    @Test
     void closingInterruptsAHandlerAtTheDrainTimeout() {
         startHandler(WorkerOptions.of(1).drain(ofSeconds(7)));
         Future<Void> closed = closeOnNewThread(node);
@@ -305,6 +338,7 @@ class WorkerTimingTest {
         clock.advance(ofSeconds(7));
 
         await().until(() -> interrupted.isDone() && closed.isDone());
+        awaitWarning("is still being handled after 7s: its handler is interrupted");
     }
 
     @Test

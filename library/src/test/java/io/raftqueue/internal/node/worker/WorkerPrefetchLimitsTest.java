@@ -109,6 +109,9 @@ class WorkerPrefetchLimitsTest {
             assertThat(worker.queuedTasks).hasSize(tasks);
             worker.report(now -> worker.machine.taskAccepted(worker.queuedTasks.getLast(), now));
         }
+        Task<Message> task = worker.startTask();
+        worker.succeed(task);
+        assertThat(handled(task)).as("its thread returns to the executor").isEmpty();
     }
 
     @Test

@@ -352,6 +352,7 @@ class WorkerSettlementsTest {
     @Test
     void aWorkerThatPausesWhenIdleLooksOnceMoreAfterItsLastAck() {
         worker.machine.pauseWhenIdle();
+        worker.replaceMachine(List.of()); // which inherits the mode
         worker.receive(worker.group(1, 1));
         worker.succeed(worker.startTask());
         worker.confirm();
