@@ -22,8 +22,8 @@
  * </ul>
  *
  * <p>Owned by the Raft thread. Invariants: a node is never in two clusters, and a configuration never changes by more
- * than one voter at a time. {@code MembershipScenariosTest}, {@code JoinScenariosTest} and
- * {@code ForeignClusterScenariosTest} check them step by step, and the node simulation checks them with random schedules.
+ * than one voter at a time. {@code MembershipScenariosTest} checks them step by step, and the node
+ * simulation checks them with random schedules.
  */
 @NullMarked
 package io.raftqueue.internal.engine.membership;

@@ -19,14 +19,14 @@
  *
  * <ul>
  *   <li>A taken message reaches one caller, or returns to its original position: {@code PutBackTest},
- *       {@code WaitingCallersStressTest}, {@code ClusterCallersTest}.
+ *       {@code CancellationStressTest}, {@code ClusterCallersTest}.
  *   <li>The callers of a wait queue are served in arrival order, and each gets a result: {@code WaitingCallersTest},
  *       {@code ManyCallersStressTest}, {@code CallersOnCloseTest}.
  *   <li>Both hold for any order of events: {@code CallersModelTest}.
  *   <li>No message overtakes one that is being returned, and none returns after a purge: {@code CancellationStressTest}.
  *   <li>The work for a message, or for a caller that leaves, does not grow with the callers: {@code WakeUpsTest}.
  *   <li>A waiting lease shares the log entry of a send through the same member: {@code SendToHandlerTest}.
- *   <li>Waiting on an empty queue writes no log entry: {@code WaitingCallersTest}, {@code ClusterLeasesTest}.
+ *   <li>Waiting on an empty queue writes no log entry: {@code WaitingCallersTest}, {@code ClusterJobsTest}.
  * </ul>
  */
 @NullMarked

@@ -31,6 +31,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("deterministic")
 class IdleMemberTest {
     private static final String QUEUE = NodeScenario.QUEUE;
+    private static final long HOUR = 3_600_000;
+    private static final long FSYNC_MILLIS = 300;
 
     /** The regular interval of ticks, and the step of a scenario. */
     private static final long TICK_MILLIS = 10;
@@ -258,5 +260,66 @@ class IdleMemberTest {
 
         assertThat(node.wakeUps).isEqualTo(wakeUps + 2);
         assertThat(node.core.consensus.clusterTime()).isEqualTo(time);
+    }
+
+    private void fill(String queue, Map<Setting, Long> settings) {
+        scenario.apply(new Command.Configure(queue, settings));
+        var message = new SendingCommand.OutgoingMessage(ReplicasFixture.body("a"), -1, -1);
+        scenario.apply(sendCopies(queue, 100, message));
+    }
+
+    /**
+     * Messages that wait for a consumer or for a distant deadline do not keep a member awake. A busy member ticks 100
+     * times a second.
+     */
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3})
+    void memberSleepsWithWaitingMessagesOfEveryKind(int voters) {
+        startIdle(voters);
+        fill("delayed", Map.of(Setting.DELAY, HOUR));
+        fill("expiring", Map.of(Setting.TIME_TO_LIVE, HOUR));
+        fill("paused", Map.of(Setting.PAUSED, 1L));
+        fill("limited", Map.of(Setting.RATE_MESSAGES, 1L, Setting.RATE_PERIOD, HOUR));
+        scenario.apply(new Command.Take("limited", 1));
+        fill("leased", Map.of(Setting.MAX_DELIVERIES, 1L));
+        scenario.apply(new DeliveryCommand.Lease("leased", 10, 0, HOUR, 7));
+        scenario.apply(new DeliveryCommand.Lease("leased", 10, 0, 1_000, 8)); // these become dead letters
+        scenario.advance(5);
+        scenario.nodes.members.forEach(member -> member.ticks = 0);
+
+        scenario.advance(4);
+
+        assertThat(scenario.nodes.members)
+                .allSatisfy(member -> assertThat(member.ticks).as(member.name).isLessThanOrEqualTo(4L * 15));
+    }
+
+    /** The pause after a rewrite is as long as the rewrite, which on a slow disk is longer than any activity is recent. */
+    @Test
+    @Tag("gate")
+    void soleMemberRewritesPinningBodiesHalfOfTheTime() {
+        var nodes = new SimulatedNodes(1);
+        nodes.logOptions = nodes.logOptions.withSegmentBytes(2 << 20);
+        SimulatedMember node = startIdle(nodes, 1);
+        var old = new SendingCommand.OutgoingMessage(ReplicasFixture.body("a"), HOUR, -1);
+        scenario.apply(sendCopies(QUEUE, 2_500, old));
+        scenario.sendInTurn(node, 3, 1 << 20, 30);
+        scenario.apply(new Command.Take(QUEUE, 3));
+        node.disk.fsyncLatency(() -> FSYNC_MILLIS * SimulatedNodes.MILLI);
+        awaitRewrite(node);
+
+        assertThat(awaitRewrite(node)).isLessThanOrEqualTo(2 * FSYNC_MILLIS + 50);
+
+        scenario.advance(3);
+        node.ticks = 0;
+        scenario.advance(2);
+        assertThat(node.ticks).as("ticks after the last rewrite").isLessThanOrEqualTo(2L * 15);
+    }
+
+    /** Returns the milliseconds until the next entry. */
+    private long awaitRewrite(SimulatedMember node) {
+        long start = millis();
+        long index = node.core.log.lastIndex();
+        scenario.within(10, () -> node.core.log.lastIndex() > index);
+        return millis() - start;
     }
 }

@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * <td>ShortOutageTest, SnapshotTransferTest</td></tr>
  * <tr><td>snapshots recorded while the disk is busy</td>
  * <td>SnapshotsOnBusyDiskTest, MessagesAndSnapshotsTest</td></tr>
- * <tr><td>a foreign cluster: mistyped join, earlier cluster</td><td>ForeignClusterScenariosTest</td></tr>
+ * <tr><td>a foreign cluster: mistyped join, earlier cluster</td><td>MembershipScenariosTest</td></tr>
  * <tr><td>takes on a full disk, leaders without disk space</td>
  * <td>FullDiskTest, LeaderDiskSpaceScenariosTest</td></tr>
  * <tr><td>cost of reclamation, transfers to slow members, snapshots of idle nodes</td>

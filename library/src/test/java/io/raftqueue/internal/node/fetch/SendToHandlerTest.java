@@ -33,6 +33,7 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -41,24 +42,24 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Counts the commits from a send to a consumer that waits on the same member. */
+/**
+ * Counts the commits from a send to a consumer that waits on the same member. Early leases stay within the memory
+ * limit.
+ */
 @Tag("deterministic")
 class SendToHandlerTest {
     private static final long HOUR = TimeUnit.HOURS.toNanos(1);
+    private static final int MEMORY_LIMIT = 1 << 20;
+    private static final int LARGE_BYTES = 200_000;
     private static final MessageBody BODY = new MessageBody(new byte[100], "", Map.of("type", "paid"), 0, null);
     private static final Command SEND = new Command.Send("orders", BODY);
 
     private final NodeOptions options = SingleNodeFixture.options(100);
     private final ManualClock clock = new ManualClock(0);
     private final EntryLog log = new EntryLog(clock);
-    private final LocalConsumers consumers = new LocalConsumers(
-            log,
-            clock.newSteppedScheduler(),
-            Runnable::run,
-            100,
-            new FetchedBytes(1 << 20, new HeapBudget(1L << 40).share()));
     private final ClientService service =
             new ClientService(log, log, options, clock.newSteppedScheduler(), Runnable::run);
+    private LocalConsumers consumers = newConsumers(100);
     private long sessions;
 
     @BeforeEach
@@ -301,6 +302,40 @@ class SendToHandlerTest {
         assertThat(clients).filteredOn(CompletableFuture::isDone).hasSize(3);
     }
 
+    @Test
+    void leaseBehindASmallSendReservesForALargeMessageBeforeIt() {
+        List<Runnable> handovers = subscribeBusyCallers();
+
+        submit(new Command.Send("events", body(LARGE_BYTES)));
+        submit(new Command.Send("events", body(100)));
+        log.commitAll();
+
+        assertThat(handovers).isNotEmpty();
+        assertThat(consumers.memory.used()).isLessThanOrEqualTo(MEMORY_LIMIT);
+    }
+
+    @Test
+    void largeSendDoesNotOvertakeALeaseThatReservedForASmallOne() {
+        List<Runnable> handovers = subscribeBusyCallers();
+        log.linger(() -> {
+            submit(new Command.Send("events", body(100)));
+            submit(new Command.Send("events", body(LARGE_BYTES)));
+        });
+
+        List<Submission> entry = log.uncommitted.remove();
+        entry.get(0).fail(new NoLeaderException("refused"));
+        log.uncommitted.add(entry.subList(1, entry.size()));
+        log.commitAll();
+
+        assertThat(handovers).isNotEmpty();
+        assertThat(consumers.memory.used()).isLessThanOrEqualTo(MEMORY_LIMIT);
+    }
+
+    private LocalConsumers newConsumers(int maxMessageBytes) {
+        var memory = new FetchedBytes(MEMORY_LIMIT, new HeapBudget(1L << 40).share());
+        return new LocalConsumers(log, clock.newSteppedScheduler(), Runnable::run, maxMessageBytes, memory);
+    }
+
     private int commitsUntil(CompletableFuture<?> waiter) {
         int commits = 0;
         for (; !waiter.isDone(); commits++) {
@@ -365,5 +400,24 @@ class SendToHandlerTest {
                 CommandCodec.LEVEL,
                 (role, queue) -> true,
                 new CompletableFuture<>());
+    }
+
+    /** Lets a caller wait on each of 50 subscribers of a topic. Returns the handovers that their threads have yet to run. */
+    private List<Runnable> subscribeBusyCallers() {
+        consumers = newConsumers(LARGE_BYTES);
+        Subscriber[] subscribers = IntStream.range(10, 60)
+                .mapToObj(i -> new Subscriber("q" + i, HeaderFilter.ALL, false))
+                .toArray(Subscriber[]::new);
+        subscribe(subscribers);
+        List<Runnable> handovers = new ArrayList<>();
+        for (Subscriber each : subscribers) {
+            var caller = new Caller<List<FetchedMessage>>(new Lifecycle(), 1, HOUR, handovers::add, all -> all);
+            consumers.enter(each.queue(), FetchMode.LEASE, caller, HOUR);
+        }
+        return handovers;
+    }
+
+    private static MessageBody body(int bytes) {
+        return new MessageBody(new byte[bytes], "", Map.of(), 0, null);
     }
 }

@@ -5,13 +5,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.RaftNode;
+import io.raftqueue.RaftNodeBuilder;
 import io.raftqueue.Transport;
 import io.raftqueue.internal.engine.replica.offline.DataFiles;
 import io.raftqueue.internal.node.ClusterFixture;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.stream.IntStream;
 import org.jgroups.JChannel;
+import org.jgroups.fork.ForkChannel;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -20,8 +23,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** A staging cluster that has the member ids and Raft addresses of production, and can reach it. */
-@Tag("slow")
+/**
+ * A staging cluster that can reach production. It has the member ids and Raft addresses of production, or a JGroups
+ * group of its own.
+ */
 class SecondClusterTest {
     private static final String REFUSED = "two nodes in the JGroups group have the Raft address";
 
@@ -83,6 +88,7 @@ class SecondClusterTest {
     }
 
     @Test
+    @Tag("slow")
     void emptyNodesAreRefusedAndStayOutWhileMembersRestart() throws Exception {
         start(production, 1, 2, 3);
         fill(production, "order");
@@ -102,6 +108,7 @@ class SecondClusterTest {
     }
 
     @Test
+    @Tag("slow")
     void emptyNodeDoesNotReplaceAMemberThatIsDown() throws Exception {
         start(production, 1, 2, 3);
         fill(production, "order");
@@ -117,6 +124,7 @@ class SecondClusterTest {
     }
 
     @Test
+    @Tag("slow")
     void clustersWithDataKeepTheirOwnMembers() throws Exception {
         start(production, 1, 2, 3);
         fill(production, "order");
@@ -136,6 +144,7 @@ class SecondClusterTest {
 
     /** Responses go to the advertised address, where the member itself listens. */
     @ParameterizedTest
+    @Tag("slow")
     @EnumSource
     void nodesOnTheRaftPortCannotReplaceMembers(Transport transport) throws Exception {
         fill(production.on(transport).startAll(), "order");
@@ -158,5 +167,42 @@ class SecondClusterTest {
         }
         assertProductionIsIntact();
         assertStagingIsInNoCluster();
+    }
+
+    @Test
+    @Tag("slow")
+    void clustersInDifferentGroupsDoNotMeet() throws Exception {
+        String tcp = Stacks.tcp(IntStream.of(production.port(1), staging.port(2)));
+        Path xml = Files.writeString(directory.resolve("stack.xml"), tcp);
+        JChannel channel = Stacks.channel(tcp, staging.port(2));
+        production.startAt(1, builder -> builder.standalone().jgroupsStack(xml.toString()));
+        staging.startAt(
+                2, builder -> builder.standalone().jgroupsGroup("staging").jgroupsChannel(channel));
+
+        assertThat(Stacks.channelOf(production.node(1)).getClusterName()).isEqualTo("raftqueue");
+        assertThat(channel.getClusterName()).isEqualTo("staging");
+        assertThat(channel.getView().size()).isEqualTo(1);
+    }
+
+    private RaftNodeBuilder inGroup() {
+        return RaftNode.builder()
+                .directory(directory.resolve("data"))
+                .standalone()
+                .jgroupsGroup("shop");
+    }
+
+    @Test
+    void groupWithoutEffectIsRefused() throws Exception {
+        assertThatThrownBy(() -> RaftNode.builder().jgroupsGroup("../shop"))
+                .hasMessageContaining("jgroupsGroup \"../shop\" is not usable");
+        assertThatThrownBy(inGroup()::start).hasMessageContaining("needs your own JGroups stack");
+        assertThatThrownBy(inGroup().jgroupsStack(StackXml.SHIPPED.location())::start)
+                .hasMessageContaining("RaftPortTransport finds members by their Raft addresses");
+        int port = production.port(1);
+        try (JChannel main = Stacks.channel(Stacks.withOnTop(Stacks.tcp(IntStream.of(port)), "<FORK/>"), port)) {
+            var fork = new ForkChannel(main.connect("application"), "queue", "queue");
+            assertThatThrownBy(inGroup().jgroupsChannel(fork)::start).hasMessageContaining("its own fork stack");
+        }
+        assertThat(directory.resolve("data")).doesNotExist();
     }
 }

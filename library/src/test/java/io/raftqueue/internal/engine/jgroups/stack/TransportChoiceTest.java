@@ -18,6 +18,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.TreeMap;
@@ -25,6 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
+import org.jgroups.raft.RaftHandle;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -34,7 +36,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The two transports never mix, and data moves between them by backup. */
+/** The two transports accept the same IDs but never mix, and data moves between them by backup. */
 class TransportChoiceTest {
     @TempDir
     Path directory;
@@ -163,5 +165,32 @@ class TransportChoiceTest {
         assertThat(node.status().stats())
                 .containsEntry("engine", engine.toString())
                 .containsEntry("transport", engine == Engine.BUILT_IN ? "direct" : "jgroups");
+    }
+
+    /** A JGroups address holds at most 255 bytes of an ID, and jgroups-raft decodes them in the platform's charset. */
+    @ParameterizedTest
+    @Tag("slow")
+    @CsvSource({"JGROUPS,2", "JGROUPS,84", "JGROUPS,128", "DIRECT,128"})
+    void everyValidIdJoinsAndCommits(Transport transport, int length) throws InterruptedException {
+        String firstId = "甲".repeat(length);
+        String secondId = "乙".repeat(length);
+        try (RaftNode first = builderAt(1, transport).id(firstId).bootstrap().start();
+                RaftNode second =
+                        builderAt(2, transport).id(secondId).awaitJoin().start()) {
+            first.awaitReady(Stacks.TIMEOUT);
+            first.join(secondId, cluster.raftAddress(2), Duration.ofSeconds(20)).join();
+            ClusterFixture.awaitVoters(first, 2);
+            second.queue("orders", String.class).send("one");
+
+            assertThat(first.queue("orders", String.class).poll()).isEqualTo("one");
+            assertThat(first.unwrap(RaftHandle.class).raft().members()).containsExactly(firstId, secondId);
+        }
+    }
+
+    private RaftNodeBuilder builderAt(int node, Transport transport) {
+        return RaftNode.builder()
+                .transport(transport)
+                .directory(cluster.directory(node))
+                .raftAddress(cluster.raftAddress(node));
     }
 }

@@ -11,6 +11,7 @@ import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.start
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+import static org.jgroups.protocols.raft.Role.Follower;
 
 import io.raftqueue.NodeFailedException;
 import io.raftqueue.NodeOptions.Begin;
@@ -19,12 +20,14 @@ import io.raftqueue.OverloadedException;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.Role;
 import io.raftqueue.internal.engine.replica.CoreProbe;
+import io.raftqueue.internal.model.backend.OpenCall;
 import io.raftqueue.internal.model.backend.OpenCalls;
 import io.raftqueue.internal.model.backend.QueueBackend;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.Result;
 import io.raftqueue.internal.model.command.StoredState;
 import io.raftqueue.simulation.FreePorts;
+import io.raftqueue.simulation.Threads;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.AbstractSet;
@@ -34,23 +37,37 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
+import org.jgroups.raft.RaftHandle;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Closing and failing both complete a node's calls. When they race, each call must complete exactly once. */
 class ClosingWhileFailingTest {
     private static final int CALLS = 50_000;
     private static final int ROUNDS = 20;
+    private static final Duration CLOSE_TIMEOUT = Duration.ofMillis(50);
 
     @TempDir
     Path directory;
 
     private final AtomicInteger failures = new AtomicInteger();
     private final AtomicInteger lateResults = new AtomicInteger();
+    private final CompletableFuture<Void> disk = new CompletableFuture<>();
+    private RaftHandle handle;
+
+    @AfterEach
+    void unblockAndAwaitClose() {
+        disk.complete(null);
+        await().atMost(Duration.ofSeconds(50))
+                .until(() -> Threads.named("raftqueue-close-hanging").isEmpty());
+    }
 
     /** Starts one of three members without its peers, so that every call waits. */
     private RunningReplica startWithoutQuorum() {
@@ -126,12 +143,11 @@ class ClosingWhileFailingTest {
     @Test
     void closeReturnsWhileDiskHangsAndFinishesLater() throws Exception {
         RunningReplica replica = startWithoutQuorum();
-        var disk = new CompletableFuture<Void>();
         CompletableFuture<Void> call = replica.readBarrier(deadlineIn(Duration.ofHours(1)));
         blockRaftThread(replica, disk);
         try {
             CompletableFuture.runAsync(() -> {
-                        replica.close(false, Duration.ofMillis(50));
+                        replica.close(false, CLOSE_TIMEOUT);
                         replica.close();
                     })
                     .get(20, TimeUnit.SECONDS);
@@ -215,5 +231,55 @@ class ClosingWhileFailingTest {
             cluster.kill(follower);
             assertThatThrownBy(join::join).hasCauseInstanceOf(OutcomeUnknownException.class);
         }
+    }
+
+    /** Once {@code close} returns, the application must see this node as stopped, although its disk still hangs. */
+    private RunningReplica startWithHangingDisk() {
+        RunningReplica replica = startStandalone("hanging", directory);
+        handle = replica.unwrap(RaftHandle.class, Runnable::run);
+        replica.readBarrier(deadlineIn(Duration.ofMinutes(1))).join();
+        blockRaftThread(replica, disk);
+        return replica;
+    }
+
+    /** A backup waits for such a snapshot without a deadline. */
+    @Test
+    @Timeout(60)
+    void callWithoutDeadlineFails() {
+        RunningReplica replica = startWithHangingDisk();
+        CompletableFuture<Void> snapshot = replica.snapshot();
+
+        replica.close(false, CLOSE_TIMEOUT);
+
+        assertThat(snapshot).isCompletedExceptionally();
+    }
+
+    @Test
+    @Timeout(60)
+    void callReportedAsNotAppliedNeverStarts() {
+        RunningReplica replica = startWithHangingDisk();
+        var call = new OpenCall<Void>(
+                new CompletableFuture<>(), ignored -> {}, 0, true, deadlineIn(Duration.ofMinutes(1)), 0);
+        replica.core.calls().admit(call);
+
+        replica.close(false, CLOSE_TIMEOUT);
+
+        assertThat(call.caller).isCompletedExceptionally();
+        assertThat(call.begin()).isFalse();
+    }
+
+    /** Otherwise the application would continue leader-only work alongside the next leader. */
+    @Test
+    @Timeout(60)
+    void roleListenerIsNotifiedOfStepDown() {
+        RunningReplica replica = startWithHangingDisk();
+        List<org.jgroups.protocols.raft.Role> roles = new CopyOnWriteArrayList<>();
+        handle.addRoleListener(roles::add);
+
+        replica.close(false, CLOSE_TIMEOUT);
+
+        assertThat(roles).containsExactly(Follower);
+        unblockAndAwaitClose();
+        assertThat(roles).containsExactly(Follower);
     }
 }

@@ -4,13 +4,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.raftqueue.SendOptions;
+import io.raftqueue.internal.engine.net.PeerCodec;
+import io.raftqueue.internal.engine.net.PeerMessage;
 import io.raftqueue.internal.node.ClusterFixture;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -20,6 +27,7 @@ import org.jgroups.Message;
 import org.jgroups.Receiver;
 import org.jgroups.fork.ForkChannel;
 import org.jgroups.protocols.FORK;
+import org.jgroups.protocols.TCP;
 import org.jgroups.protocols.raft.FileBasedLog;
 import org.jgroups.protocols.raft.RAFT;
 import org.jgroups.raft.blocks.ReplicatedStateMachine;
@@ -33,8 +41,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Nodes on forks of channels that the application uses too. */
-class SharedChannelTest {
+/** Nodes on channels of the application, mostly on forks of those that it uses too. */
+class ApplicationChannelTest {
     /** Longer than a member may be silent. */
     private static final Duration LONG_ENOUGH = Duration.ofSeconds(5);
 
@@ -198,5 +206,55 @@ class SharedChannelTest {
     private String stockRaft(int node) {
         return "<raft.ELECTION/><raft.RAFT members=\"a1,a2,a3\" raft_id=\"a%d\" log_class=\"%s\" log_dir=\"%s\"/><raft.REDIRECT/>"
                 .formatted(node, FileBasedLog.class.getName(), directory);
+    }
+
+    /** Loses the first transmission of each such frame, as a network may. */
+    private static final class Loss extends Protocol {
+        private final Set<Object> lost = ConcurrentHashMap.newKeySet();
+
+        @Override
+        public Object down(Message message) {
+            if (message.getHeader(Carrier.ID) != null
+                    && message.getArray()[message.getOffset()] == Announcement.FRAME) {
+                PeerMessage sent = PeerCodec.decode(
+                                ByteBuffer.wrap(message.getArray(), message.getOffset() + 1, message.getLength() - 1))
+                        .message();
+                if ((sent instanceof PeerMessage.Restored || sent instanceof PeerMessage.WallClockTime)
+                        && lost.add(message.getArray())) {
+                    return null;
+                }
+            }
+            return down_prot.down(message);
+        }
+    }
+
+    private void startUnforked(boolean lossy, int... nodes) throws Exception {
+        for (int node : nodes) {
+            JChannel channel =
+                    Stacks.channel(Stacks.tcp(IntStream.rangeClosed(1, 3).map(cluster::port)), cluster.port(node));
+            if (lossy) {
+                channel.getProtocolStack().insertProtocol(new Loss(), ProtocolStack.Position.ABOVE, TCP.class);
+            }
+            cluster.start(node, builder -> builder.members(cluster.members()).jgroupsChannel(channel));
+        }
+    }
+
+    /** What a voter tells a candidate counts only if it arrives before the vote. */
+    @Test
+    @Tag("slow")
+    void survivorThatIsElectedRecordsTheRestore() throws Exception {
+        startUnforked(false, 1, 2, 3);
+        cluster.nodes().forEach(node -> ClusterFixture.awaitVoters(node, 3));
+        cluster.queue(1).send("first", SendOptions.none().priority(5)); // needs the format level of each member
+        assertThat(cluster.queue(2).take()).isEqualTo("first");
+        cluster.stop(2);
+        cluster.queue(1).send("after the backup");
+        cluster.close();
+        Path marker = Files.createFile(cluster.directory(2).resolve("restored"));
+
+        startUnforked(true, 1, 2);
+        cluster.queue(2).send("after the restore");
+        await().atMost(Duration.ofSeconds(20))
+                .untilAsserted(() -> assertThat(marker).doesNotExist());
     }
 }

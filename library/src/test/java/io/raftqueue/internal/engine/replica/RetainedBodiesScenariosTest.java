@@ -1,13 +1,18 @@
 package io.raftqueue.internal.engine.replica;
 
+import static io.raftqueue.internal.engine.queue.TestCommands.nackOf;
+import static io.raftqueue.internal.engine.replica.runtime.ReplicasFixture.body;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.model.command.Command;
+import io.raftqueue.internal.model.command.DeliveryCommand;
+import io.raftqueue.internal.model.command.DeliveryCommand.NackType;
 import io.raftqueue.internal.model.command.MessageBody;
 import io.raftqueue.internal.model.command.MessageCodec;
 import io.raftqueue.internal.model.command.Result;
 import io.raftqueue.internal.model.command.StoredMessage;
 import io.raftqueue.internal.model.command.StoredState;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
@@ -20,23 +25,24 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * The log retains a returned message across snapshots, reclamation and restarts for exactly as long as it is queued.
+ * The log retains a returned message or an error text across snapshots, reclamation and restarts for exactly as long as
+ * it is queued.
  */
 @Tag("deterministic")
-class PutBackScenariosTest {
+class RetainedBodiesScenariosTest {
     private static final int BIG = 200 << 10;
 
     private final NodeScenario scenario = new NodeScenario(3);
     private final SimulatedMember leader = scenario.leader();
     private final SimulatedMember follower = scenario.followers().get(0);
 
-    private static MessageBody body(int number) {
+    private static MessageBody numberedBody(int number) {
         return new MessageBody(new byte[BIG + number], "application/octet-stream", Map.of(), number, null);
     }
 
     private void send(int... numbers) {
         for (int number : numbers) {
-            scenario.apply(leader, new Command.Send(NodeScenario.QUEUE, body(number)), 60);
+            scenario.apply(leader, new Command.Send(NodeScenario.QUEUE, numberedBody(number)), 60);
         }
     }
 
@@ -47,7 +53,7 @@ class PutBackScenariosTest {
     private void putBack(Result.Taken taken, int... numbers) {
         List<Command.Returned> returned = new ArrayList<>();
         for (int number : numbers) {
-            returned.add(new Command.Returned(number, body(number)));
+            returned.add(new Command.Returned(number, numberedBody(number)));
         }
         Command command = new Command.PutBack(NodeScenario.QUEUE, taken.queueUid(), returned);
         assertThat(scenario.apply(scenario.leader(), command, 60)).isEqualTo(new Result.PutBack(numbers.length));
@@ -69,7 +75,7 @@ class PutBackScenariosTest {
         for (int i = 0; i < numbers.length; i++) {
             byte[] stored = at.core.log.body(taken.bodyQueue(), taken.firstBody() + i);
             assertThat(stored).as("the body of message %d", numbers[i]).isNotNull();
-            assertThat(MessageCodec.decode(stored)).isEqualTo(body(numbers[i]));
+            assertThat(MessageCodec.decode(stored)).isEqualTo(numberedBody(numbers[i]));
         }
     }
 
@@ -173,7 +179,7 @@ class PutBackScenariosTest {
     @Tag("gate")
     void queuedMessagesStayReadableUnderRandomFaults() {
         for (long seed = 1; seed <= 3; seed++) {
-            new PutBackScenariosTest().simulate(new Random(seed), "seed " + seed);
+            new RetainedBodiesScenariosTest().simulate(new Random(seed), "seed " + seed);
         }
     }
 
@@ -192,7 +198,7 @@ class PutBackScenariosTest {
                             int number = (int) taken.firstId() + i;
                             takenIds.add(number);
                             byte[] stored = scenario.leader().core.log.body(taken.bodyQueue(), taken.firstBody() + i);
-                            assertThat(MessageCodec.decode(stored)).as(seed).isEqualTo(body(number));
+                            assertThat(MessageCodec.decode(stored)).as(seed).isEqualTo(numberedBody(number));
                         }
                     }
                 }
@@ -223,7 +229,7 @@ class PutBackScenariosTest {
                 assertThat(stored)
                         .as("%s: body of %s at %s", seed, message, member.name)
                         .isNotNull();
-                assertThat(MessageCodec.decode(stored)).as(seed).isEqualTo(body((int) message.id()));
+                assertThat(MessageCodec.decode(stored)).as(seed).isEqualTo(numberedBody((int) message.id()));
             }
         }
     }
@@ -245,5 +251,41 @@ class PutBackScenariosTest {
             scenario.advance(random.nextInt(10));
         }
         victim.start();
+    }
+
+    private void snapshotAndRestartAll() {
+        for (SimulatedMember member : scenario.nodes.members) {
+            long last = member.core.log.lastIndex();
+            member.core.snapshots.take();
+            scenario.within(60, () -> member.core.log.snapshotIndex() >= last);
+        }
+        scenario.restartAllAfterPowerCut();
+    }
+
+    private String read(long bodyQueue, long body) {
+        byte[] stored = scenario.leader().core.log.body(bodyQueue, body);
+        assertThat(stored).as("body %d of %d", body, bodyQueue).isNotNull();
+        return new String(MessageCodec.decode(stored).payload(), StandardCharsets.UTF_8);
+    }
+
+    /** One nack gives several messages the same error text, which is stored once and can be read for each of them. */
+    @Test
+    void sharedErrorTextSurvivesClusterRestart() {
+        scenario.apply(new Command.SendAll(NodeScenario.QUEUE, List.of(body("a"), body("b"), body("c"))));
+        Result.Leased leased =
+                (Result.Leased) scenario.apply(new DeliveryCommand.Lease(NodeScenario.QUEUE, 3, 0, 60_000, 7));
+        scenario.apply(nackOf(NodeScenario.QUEUE, leased, NackType.RETRY, 0, body("no such customer")));
+
+        snapshotAndRestartAll();
+
+        List<StoredMessage> messages =
+                scenario.leader().core.state().messages(NodeScenario.QUEUE, EnumSet.allOf(StoredState.class), 0, 9);
+        assertThat(messages)
+                .extracting(message -> read(message.bodyQueue(), message.body()))
+                .containsExactly("a", "b", "c");
+        assertThat(messages)
+                .hasSize(3)
+                .allSatisfy(message -> assertThat(read(message.errorQueue(), message.errorBody()))
+                        .isEqualTo("no such customer"));
     }
 }
