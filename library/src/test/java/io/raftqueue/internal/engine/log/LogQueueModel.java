@@ -88,6 +88,7 @@ final class LogQueueModel implements AutoCloseable {
         return body;
     }
 
+    @SuppressWarnings("ByteBufferBackingArray") // command allocates the buffer
     void send(long queue, int count, int bytes) {
         ByteBuffer b = command(1, queue, count, count * (4 + bytes));
         long next = queues.containsKey(queue) ? queues.get(queue)[1] : 1;

@@ -2,7 +2,6 @@ package io.raftqueue.internal.engine.replica;
 
 import io.raftqueue.internal.model.command.ReplicatedQueueStats;
 import java.util.List;
-import java.util.Locale;
 import java.util.Objects;
 import java.util.stream.Stream;
 
@@ -70,9 +69,9 @@ record ResourceUsage(
 
     /** Returns null within the bound. */
     private String excess(String resource, long actual, long bound) {
-        String text = "resources: %s is idle and has %d %s, the limit is %d for %d waiting messages of %d bytes";
         return actual <= bound
                 ? null
-                : String.format(Locale.ROOT, text, member, actual, resource, bound, waiting, waitingBytes);
+                : "resources: " + member + " is idle and has " + actual + " " + resource + ", the limit is " + bound
+                        + " for " + waiting + " waiting messages of " + waitingBytes + " bytes";
     }
 }
