@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.MemberStatus;
+import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.RaftNode;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.engine.net.PeerMessage.Admin;
 import io.raftqueue.internal.node.ClusterFixture;
 import io.raftqueue.internal.node.ClusterTestBase;
 import java.util.ArrayList;
@@ -29,6 +31,27 @@ class MovedMembersScenariosTest extends ClusterTestBase<ClusterFixture> {
         assertThat(scenario.nodes.members)
                 .map(member -> member.core.consensus.member(moved.incarnation()).httpAddress())
                 .containsOnly("moved:3000");
+    }
+
+    /** Its list shares no address with its stored cluster, so it cannot tell its directory from a copy. */
+    @Test
+    @Tag("deterministic")
+    void memberWithAnotherListAnswersALeaderThatContactsIt() {
+        var scenario = new NodeScenario(3);
+        SimulatedMember leader = scenario.leader();
+        SimulatedMember moved = scenario.followers().get(0);
+        scenario.nodes.crash(moved, false);
+        moved.address = "moved:3001";
+        moved.begin = new Begin.Members(List.of(moved.name + "=moved:3001", leader.name + "=unknown:3001"));
+        scenario.nodes.start(moved);
+        scenario.sendInTurn(leader, 1, 10, 10);
+        long missed = leader.core.log.lastIndex();
+        scenario.advance(5);
+        assertThat(moved.core.log.lastIndex()).isLessThan(missed);
+
+        scenario.awaitChange(leader, Admin.Kind.JOIN, moved, 10).join();
+
+        scenario.within(10, () -> moved.core.log.lastIndex() >= missed);
     }
 
     @Test
