@@ -12,12 +12,14 @@ import io.raftqueue.TestNodes;
 import io.raftqueue.Transport;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.base.heap.HeapBudget;
+import io.raftqueue.internal.base.heap.JvmHeap;
 import io.raftqueue.internal.base.time.ManualClock;
 import io.raftqueue.internal.engine.replica.runtime.ReplicasFixture;
 import io.raftqueue.internal.engine.replica.runtime.Timing;
 import io.raftqueue.internal.engine.replica.runtime.TransportChoice;
 import io.raftqueue.internal.member.MemberNode;
 import io.raftqueue.simulation.ChildJvm;
+import java.lang.ref.Reference;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
@@ -163,6 +165,33 @@ class TooLittleHeapTest {
         int queuesMib = 27; // as measured, without the handles and MBeans
         assertThat(neededHeap(G1, NO_EXPLICIT_GC, littleGarbage)).isGreaterThan(2 * queuesMib);
         assertThat(neededHeap(SERIAL, EXIT, "-Xmx24m")).as("by the forecast").isGreaterThan(queuesMib);
+    }
+
+    /** Reports 100 steps of progress while 70 % of the heap are in use. */
+    public static final class LargeStateThatFits {
+        private LargeStateThatFits() {}
+
+        public static void main(String[] arguments) {
+            byte[] state = new byte[(int) (0.7 * JvmHeap.max())];
+            var forecast = new HeapForecast("the log", 0, 100);
+            IntStream.rangeClosed(1, 100).forEach(forecast::onProgress);
+            Reference.reachabilityFence(state);
+        }
+    }
+
+    @Test
+    @Tag("gate")
+    void forecastForAStateThatFitsTakesFewFullCollections() throws Exception {
+        List<String> flags = List.of("-Xmx32m", "-Xmn2m", SERIAL, EXIT, "-Xlog:gc");
+        ChildJvm jvm = ChildJvm.run(LargeStateThatFits.class, directory, flags);
+
+        assertThat(jvm.exitCode()).as(jvm.output()).isZero();
+        assertThat(jvm.output()
+                        .lines()
+                        .filter(line -> line.contains("Pause Full (System.gc())"))
+                        .count())
+                .as(jvm.output())
+                .isBetween(2L, 10L);
     }
 
     /** The entries before the snapshot must not count as progress of the replay. */
