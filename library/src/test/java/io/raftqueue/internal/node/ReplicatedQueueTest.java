@@ -271,6 +271,24 @@ class ReplicatedQueueTest extends AccessModesTestBase {
     }
 
     @Test
+    void fullTenantNotifiesTheListenersOfTheSender() {
+        List<String> full = new CopyOnWriteArrayList<>();
+        queue.node().addListener(new NodeListener() {
+            @Override
+            public void queueFull(String name) {
+                full.add(name);
+            }
+        });
+        queue.changeSettings(Map.of("tenantMaxMessages", "1"));
+        SendOptions acme = SendOptions.none().tenant("acme");
+        queue.send("a", acme);
+
+        assertThatThrownBy(() -> queue.send("b", acme)).hasMessageContaining("tenant acme of queue orders is full");
+
+        await().until(() -> full.equals(List.of("orders")));
+    }
+
+    @Test
     void settingsOfTwoLimitsLeaveTheOthers() {
         fixture.node
                 .configureQueue("orders", now -> now.delay(Duration.ofSeconds(5)))
