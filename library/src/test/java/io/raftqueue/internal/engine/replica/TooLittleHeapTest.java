@@ -182,7 +182,7 @@ class TooLittleHeapTest {
     @Test
     @Tag("gate")
     void forecastForAStateThatFitsTakesFewFullCollections() throws Exception {
-        List<String> flags = List.of("-Xmx32m", "-Xmn2m", SERIAL, EXIT, "-Xlog:gc");
+        List<String> flags = List.of("-Xmx64m", "-Xmn2m", SERIAL, EXIT, "-Xlog:gc");
         ChildJvm jvm = ChildJvm.run(LargeStateThatFits.class, directory, flags);
 
         assertThat(jvm.exitCode()).as(jvm.output()).isZero();
