@@ -249,7 +249,7 @@ class ReplicatedQueueTest extends AccessModesTestBase {
 
     @Test
     void fullQueueRejectsAndNotifiesListeners() {
-        mode.assumeMember("a client has no listeners");
+        mode.assumeMember("a client does not name the leader");
         List<String> full = new CopyOnWriteArrayList<>();
         fixture.node.addListener(new NodeListener() {
             @Override
