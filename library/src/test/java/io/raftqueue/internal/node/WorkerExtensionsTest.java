@@ -8,6 +8,7 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.internal.base.time.ManualClock;
+import io.raftqueue.internal.model.command.DeliveryCommand;
 import io.raftqueue.internal.node.SingleNodeFixture.AccessMode;
 import io.raftqueue.simulation.Threads;
 import java.time.Duration;
@@ -158,6 +159,21 @@ class WorkerExtensionsTest {
 
         assertExtendedBeyond(Duration.ZERO, List.of(nextStarted()));
         finishAndAwaitAcks(1);
+    }
+
+    /** A failure says nothing about the lease. If the worker gave it up, it would expire while its handler runs. */
+    @Test
+    void leaseIsExtendedAgainAfterAFailedExtension() {
+        queue.send("slow");
+        queue.subscribe(1, this::handleUntilFinish);
+        Delivery<String> delivery = nextStarted();
+        fixture.replica.holdOnly(DeliveryCommand.Extend.class);
+        advanceUntil(() -> fixture.replica.heldCommands() > 0);
+
+        fixture.replica.loseHeld();
+        fixture.replica.release();
+
+        assertExtendedBeyond(LEASE.multipliedBy(2), List.of(delivery));
     }
 
     @Test
