@@ -228,8 +228,10 @@ class ClientLookupsTest {
         }
 
         // The estimate uses the published stats and usage, which may each lag behind the result of the last release.
-        await().untilAsserted(() -> assertThat(estimate(10)).isBetween(30_000L, 42_000L));
-        assertThat(estimate(1)).isBetween(3_000L, 4_200L);
+        await().untilAsserted(() -> {
+            assertThat(estimate(10)).isBetween(30_000L, 42_000L);
+            assertThat(estimate(1)).isBetween(3_000L, 4_200L);
+        });
     }
 
     private long estimate(int messages) {
