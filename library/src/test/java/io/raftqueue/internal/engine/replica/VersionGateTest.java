@@ -3,6 +3,7 @@ package io.raftqueue.internal.engine.replica;
 import static io.raftqueue.internal.engine.replica.Failures.failureOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.ClosedException;
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.internal.engine.consensus.Entry;
@@ -413,5 +414,13 @@ class VersionGateTest {
         plain("b", 10_000);
         session.pump(now);
         assertThat(sent).containsExactly("b");
+    }
+
+    @Test
+    void closingFailsAWaitingCommand() {
+        var send = gated("a", 10_000);
+        advance(20);
+        session.close(() -> new ClosedException("not applied"), "closed");
+        assertThat(failureOf(send)).isInstanceOf(ClosedException.class);
     }
 }
