@@ -21,6 +21,7 @@ import io.raftqueue.internal.model.command.Rewritten;
 import io.raftqueue.internal.model.command.SendingCommand;
 import io.raftqueue.internal.model.command.StoredMessage;
 import io.raftqueue.internal.model.command.StoredState;
+import io.raftqueue.internal.model.protocol.CommandChecks;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashMap;
@@ -125,6 +126,7 @@ public final class StateInvariants {
                 allowedReads += READS_PER_MESSAGE * restOfRuns(command, fetched);
                 allowedReads += READS_PER_MESSAGE * scannedMessages(command, before);
                 allowedReads += READS_PER_MESSAGE * topics.copies(command);
+                allowedReads += readsOfRejectedRun(command, fetched);
                 checkOwnCommand(command);
                 if (!(batch.commands().get(i) instanceof ClientCommand)) { // a retry repeats an earlier result
                     checkFetchBytes(command, fetched);
@@ -256,6 +258,17 @@ public final class StateInvariants {
                         ? queue.deliveries().leased()
                         : command instanceof ExtendExpiry ? queue.totalMessages() : 0)
                 .sum();
+    }
+
+    /**
+     * A fetch reads the next run before it finds that its delivery count differs. That ends the fetch, so it happens once. A
+     * pipelined lease reads the run in doubling steps.
+     */
+    private long readsOfRejectedRun(Command command, List<Fetched> fetched) {
+        ReplicatedQueueStats queue = fetched.isEmpty() ? null : state.stats(command.queue());
+        return queue == null || !queue.deliveries().headTracked()
+                ? 0
+                : 3 * Math.min(queue.depth(), CommandChecks.maxFetchMessages(command) - fetched.size());
     }
 
     private static long namedMessages(Command command) {
