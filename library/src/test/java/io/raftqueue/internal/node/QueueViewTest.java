@@ -20,6 +20,7 @@ import java.util.Spliterator;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -116,18 +117,22 @@ class QueueViewTest extends AccessModesTestBase {
     void blockedPutWritesNothing() throws Exception {
         fixture.node.configureQueue("orders", new QueueSettings(0, 100)).join();
         view.add("x".repeat(60));
-        List<FutureTask<Boolean>> putting = new ArrayList<>();
+        var stored = new Semaphore(0);
         for (int i = 0; i < 4; i++) {
-            putting.add(putOnNewThread("y".repeat(60)));
+            Thread putter = Threads.startDaemon(new FutureTask<>(() -> {
+                view.put("y".repeat(60));
+                stored.release();
+                return true;
+            }));
+            await().until(() -> putter.getState() == Thread.State.TIMED_WAITING); // a first attempt takes no lock
         }
         assertThat(view.offer("y".repeat(60), 200, TimeUnit.MILLISECONDS)).isFalse();
         assertThat(stats().refused()).isZero();
-        for (int taken = 0; taken < 5; taken++) {
+        for (int i = 0; i < 4; i++) {
             assertThat(view.take()).hasSize(60);
+            stored.acquire(); // a client may keep the older stats of a take that overlaps the put
         }
-        for (FutureTask<Boolean> put : putting) {
-            assertThat(put.get(60, TimeUnit.SECONDS)).isTrue();
-        }
+        assertThat(view.take()).hasSize(60);
         assertThat(stats().refused()).isZero();
     }
 
