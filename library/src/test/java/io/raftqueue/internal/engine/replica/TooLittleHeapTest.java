@@ -174,8 +174,11 @@ class TooLittleHeapTest {
         public static void main(String[] arguments) {
             byte[] state = new byte[(int) (0.7 * JvmHeap.max())];
             var forecast = new HeapForecast("the log", 0, 100);
-            IntStream.rangeClosed(1, 100).forEach(forecast::onProgress);
-            Reference.reachabilityFence(state);
+            try {
+                IntStream.rangeClosed(1, 100).forEach(forecast::onProgress);
+            } finally {
+                Reference.reachabilityFence(state);
+            }
         }
     }
 
