@@ -88,14 +88,13 @@ final class CallerQueue {
         return caller;
     }
 
-    /** Uncovers the last covered caller and returns it, or null if there is none. */
     @Nullable
-    Caller<?> uncoverLast() {
-        Caller<?> caller = firstUncovered == null ? last : firstUncovered.prev;
-        if (caller != null) {
-            firstUncovered = caller;
-            covered--;
-        }
-        return caller;
+    Caller<?> lastCovered() {
+        return firstUncovered == null ? last : firstUncovered.prev;
+    }
+
+    void uncoverLast() {
+        firstUncovered = lastCovered();
+        covered--;
     }
 }

@@ -95,9 +95,13 @@ final class Fetches {
             return overdue || waits;
         }
 
+        boolean isDueSoon() {
+            return inFlight && !isSlow();
+        }
+
         /** Returns whether the backend will respond by the given time. */
         boolean endsBy(long when) {
-            return inFlight && !isSlow() && deadline - when <= 0;
+            return isDueSoon() && deadline - when <= 0;
         }
     }
 

@@ -38,6 +38,9 @@ import org.slf4j.LoggerFactory;
  *       nothing.
  *   <li>While fetches are in flight, the next one waits until it can serve as many callers, because a log entry costs
  *       far more than a message.
+ *   <li>A fetch that serves fewer callers than it was proposed for leaves them to the later fetches. No new fetch starts until
+ *       those complete: a large one may serve several callers, and other members would overtake a surplus while it is
+ *       returned. Workers do not wait, because their handlers run in no particular order.
  *   <li>On a member, a waiting caller's lease also follows a send through that member, without waiting for its commit.
  *   <li>A caller that is not, or no longer, waiting gets an empty result when this replica shows no message after an
  *       empty fetch or a read barrier. Polling an empty queue therefore writes no log entry.
@@ -246,7 +249,7 @@ final class WaitingCallers {
 
     private synchronized void onIncoming(Incoming incoming, List<Runnable> outside) {
         Caller<?> first = waitQueue.firstUncovered;
-        if (first != null && first.waiting && !paused && fetches.cancelled == 0 && fetches.size() < MAX_EARLY_LEASES) {
+        if (first != null && first.waiting && mayFetch() && fetches.size() < MAX_EARLY_LEASES) {
             // Read again, because a send that was applied meanwhile is no longer part of the incoming bytes.
             ReplicatedQueueStats stats = Objects.requireNonNullElse(commands.stats(), incoming.stats());
             long unclaimed = Math.max(0, FetchMode.ready(mode, stats) - fetches.messages);
@@ -258,8 +261,7 @@ final class WaitingCallers {
     /** Starts a fetch or an emptiness check for the callers that have nothing in flight. */
     private synchronized void advance(List<Runnable> outside) {
         noMemory = false;
-        // Messages of a cancelled fetch must be returned first, or others would overtake them.
-        if (!paused && fetches.cancelled == 0 && waitQueue.firstUncovered != null) {
+        if (mayFetch() && waitQueue.firstUncovered != null) {
             boolean fetchesAnyway =
                     waitQueue.firstUncovered.expectsMessages && fetches.isEmpty() && !commands.lacksFormatLevel();
             // That fetch brings new stats, so a client need not request them too.
@@ -287,6 +289,12 @@ final class WaitingCallers {
         }
     }
 
+    /** Messages of a cancelled fetch must be returned first, or others would overtake them. */
+    @GuardedBy("this")
+    private boolean mayFetch() {
+        return !paused && fetches.cancelled == 0 && waitQueue.covered <= fetches.callers;
+    }
+
     /**
      * Returns whether to defer the next fetch, because a result is due soon that serves more callers than a new fetch
      * would.
@@ -296,7 +304,7 @@ final class WaitingCallers {
         return waitQueue.size - waitQueue.covered < fetches.callers - fetches.waiting && !fetches.isIdle();
     }
 
-    /** Adjusts the number of covered callers to match the fetches in flight. */
+    /** Covers as many callers as the fetches in flight were proposed for, and all whom these may serve soon. */
     @GuardedBy("this")
     private void cover(List<Runnable> outside) {
         while (waitQueue.covered < fetches.callers) {
@@ -309,10 +317,12 @@ final class WaitingCallers {
             }
         }
         while (waitQueue.covered > fetches.callers) {
-            Caller<?> last = waitQueue.uncoverLast();
-            if (last != null) {
-                uncovered(last, outside);
+            Caller<?> last = Objects.requireNonNull(waitQueue.lastCovered());
+            if (!mode.forWorker() && last.fetch != null && last.fetch.isDueSoon()) {
+                break;
             }
+            waitQueue.uncoverLast();
+            uncovered(last, outside);
         }
     }
 

@@ -32,7 +32,7 @@ class StopRoundsIT extends ThreeNodeFixture {
         cluster.send(0, "0"); // creates the queue
         assertThat(cluster.receive(0)).isEqualTo("0");
         var random = new Random(SEED);
-        LongPollClients clients = processes.register(LongPollClients.start(cluster, SEED));
+        LongPollClients clients = processes.register(LongPollClients.start(cluster, SEED, true));
 
         for (int round = 0; round < ROUNDS; round++) {
             int victim = victim(round, random);

@@ -49,7 +49,7 @@ abstract class ReleaseFixture extends ThreeNodeFixture {
         cluster.startAllWith(ReleasedJars.of(release), 0, 1, 2);
         cluster.send(0, "0"); // creates the queue
         assertThat(cluster.receive(0)).isEqualTo("0");
-        LongPollClients clients = processes.register(LongPollClients.start(cluster, 1));
+        LongPollClients clients = processes.register(LongPollClients.start(cluster, 1, false));
 
         for (int node = 0; node < 3; node++) {
             clients.awaitServed(node, 100, release);

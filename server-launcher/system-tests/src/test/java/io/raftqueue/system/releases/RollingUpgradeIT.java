@@ -50,7 +50,7 @@ class RollingUpgradeIT extends ReleaseFixture {
 
     /** Returns an upgraded cluster to a release with the same formats. Messages wait in this build's snapshots and log meanwhile. */
     private void rollBack(String release) throws Exception {
-        LongPollClients clients = processes.register(LongPollClients.start(cluster, 2));
+        LongPollClients clients = processes.register(LongPollClients.start(cluster, 2, false));
         List<String> backlog = new ArrayList<>();
         for (int node = 0; node < 3; node++) {
             backlog.add(sendToBacklog(cluster.node(node), "in snapshot " + node));

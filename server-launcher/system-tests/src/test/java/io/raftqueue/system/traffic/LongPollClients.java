@@ -56,6 +56,7 @@ public final class LongPollClients implements Closeable {
 
     private final ProcessCluster cluster;
     private final long seed;
+    private final boolean mixesBatchSizes;
     private final FifoChecker history = new FifoChecker();
     private final AtomicLong numbers = new AtomicLong();
     private final Set<Call> takesInFlight = ConcurrentHashMap.newKeySet();
@@ -68,13 +69,15 @@ public final class LongPollClients implements Closeable {
     private final List<HttpConnection> connections = new ArrayList<>();
     private volatile boolean quiet;
 
-    private LongPollClients(ProcessCluster cluster, long seed) {
+    private LongPollClients(ProcessCluster cluster, long seed, boolean mixesBatchSizes) {
         this.cluster = cluster;
         this.seed = seed;
+        this.mixesBatchSizes = mixesBatchSizes;
     }
 
-    public static LongPollClients start(ProcessCluster cluster, long seed) {
-        var clients = new LongPollClients(cluster, seed);
+    /** @param mixesBatchSizes whether one node gets takes of both sizes, which releases up to 0.7.0 may serve out of order */
+    public static LongPollClients start(ProcessCluster cluster, long seed, boolean mixesBatchSizes) {
+        var clients = new LongPollClients(cluster, seed, mixesBatchSizes);
         for (int node = 0; node < 3; node++) {
             for (int i = 0; i < SENDERS; i++) {
                 clients.senders.repeat("sender", SEND_PERIOD_MILLIS, clients.new Client(node, i)::send);
@@ -90,20 +93,21 @@ public final class LongPollClients implements Closeable {
     private final class Client {
         private final int node;
         private final Random random;
-
+        private final List<String> takes;
         private final HttpConnection connection;
         private int stopsSeen;
 
         Client(int node, int number) {
             this.node = node;
             this.random = new Random(seed + 100L * node + number);
-
+            this.takes = TAKES.stream()
+                    .filter(take -> mixesBatchSizes || take.contains("max=") == (node == 1))
+                    .toList();
             this.connection = new HttpConnection(cluster.httpAddress(node));
             connections.add(connection);
         }
 
         void send() throws InterruptedException {
-
             if (quiet) {
                 return;
             }
@@ -123,7 +127,7 @@ public final class LongPollClients implements Closeable {
         }
 
         void take() throws InterruptedException {
-            var call = new Call(node, TAKES.get(random.nextInt(TAKES.size())), System.nanoTime());
+            var call = new Call(node, takes.get(random.nextInt(takes.size())), System.nanoTime());
             takesInFlight.add(call);
             Response response = execute(call, "");
             takesInFlight.remove(call);
