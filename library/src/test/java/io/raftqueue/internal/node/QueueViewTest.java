@@ -19,8 +19,8 @@ import java.util.Set;
 import java.util.Spliterator;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ExecutorCompletionService;
 import java.util.concurrent.FutureTask;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -117,20 +117,21 @@ class QueueViewTest extends AccessModesTestBase {
     void blockedPutWritesNothing() throws Exception {
         fixture.node.configureQueue("orders", new QueueSettings(0, 100)).join();
         view.add("x".repeat(60));
-        var stored = new Semaphore(0);
-        for (int i = 0; i < 4; i++) {
-            Thread putter = Threads.startDaemon(new FutureTask<>(() -> {
-                view.put("y".repeat(60));
-                stored.release();
-                return true;
-            }));
+        var puts = new ExecutorCompletionService<Boolean>(task -> {
+            Thread putter = Threads.startDaemon(task);
             await().until(() -> putter.getState() == Thread.State.TIMED_WAITING); // a first attempt takes no lock
+        });
+        for (int i = 0; i < 4; i++) {
+            var unused = puts.submit(() -> {
+                view.put("y".repeat(60));
+                return true;
+            });
         }
         assertThat(view.offer("y".repeat(60), 200, TimeUnit.MILLISECONDS)).isFalse();
         assertThat(stats().refused()).isZero();
         for (int i = 0; i < 4; i++) {
             assertThat(view.take()).hasSize(60);
-            stored.acquire(); // a client may keep the older stats of a take that overlaps the put
+            puts.take().get(); // a client may keep the older stats of a take that overlaps the put
         }
         assertThat(view.take()).hasSize(60);
         assertThat(stats().refused()).isZero();

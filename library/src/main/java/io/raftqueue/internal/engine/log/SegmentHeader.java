@@ -4,7 +4,6 @@ import io.raftqueue.internal.engine.log.disk.DiskDirectory;
 import io.raftqueue.internal.engine.log.disk.DiskFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.Arrays;
 import java.util.UUID;
 
 /**
@@ -118,7 +117,7 @@ final class SegmentHeader {
         if (!owner.equals(incarnation)) {
             throw corruption(disk, file, 16, "it belongs to data directory " + owner + ", this one is " + incarnation);
         }
-        if (b.getInt(CHECKSUM_OFFSET) != checksum.of(Arrays.copyOf(b.array(), CHECKSUM_OFFSET), 0, CHECKSUM_OFFSET)) {
+        if (b.getInt(CHECKSUM_OFFSET) != checksum.of(b.array(), 0, CHECKSUM_OFFSET)) {
             throw corruption(disk, file, 0, "the checksum of its header does not match");
         }
         if (b.getInt(12) != kind.code || b.getLong(32) != sequenceOf(kind, file.name(), SUFFIX)) {
