@@ -4,7 +4,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A FIFO wait queue of callers, as an intrusive linked list. A prefix of the callers is covered, which means that
- * fetches are in flight for that many callers. When one of them leaves, the next can be covered. Operations take
+ * the fetches in flight may serve that many callers. When one of them leaves, the next can be covered. Operations take
  * constant time unless stated otherwise. Not thread-safe.
  */
 final class CallerQueue {
@@ -88,13 +88,14 @@ final class CallerQueue {
         return caller;
     }
 
+    /** Uncovers the last covered caller and returns it, or null if there is none. */
     @Nullable
-    Caller<?> lastCovered() {
-        return firstUncovered == null ? last : firstUncovered.prev;
-    }
-
-    void uncoverLast() {
-        firstUncovered = lastCovered();
-        covered--;
+    Caller<?> uncoverLast() {
+        Caller<?> caller = firstUncovered == null ? last : firstUncovered.prev;
+        if (caller != null) {
+            firstUncovered = caller;
+            covered--;
+        }
+        return caller;
     }
 }

@@ -95,13 +95,9 @@ final class Fetches {
             return overdue || waits;
         }
 
-        boolean isDueSoon() {
-            return inFlight && !isSlow();
-        }
-
         /** Returns whether the backend will respond by the given time. */
         boolean endsBy(long when) {
-            return isDueSoon() && deadline - when <= 0;
+            return inFlight && !isSlow() && deadline - when <= 0;
         }
     }
 

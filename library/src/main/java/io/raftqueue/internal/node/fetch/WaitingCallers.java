@@ -38,9 +38,8 @@ import org.slf4j.LoggerFactory;
  *       nothing.
  *   <li>While fetches are in flight, the next one waits until it can serve as many callers, because a log entry costs
  *       far more than a message.
- *   <li>A fetch that serves fewer callers than it was proposed for leaves them to the later fetches. No new fetch starts until
- *       those complete: a large one may serve several callers, and other members would overtake a surplus while it is
- *       returned. Workers do not wait, because their handlers run in no particular order.
+ *   <li>The callers that a short fetch leaves move on to the later ones. While those may serve more callers than they were
+ *       proposed for, no new fetch starts, because other members would overtake its surplus. Overdue fetches are not awaited.
  *   <li>On a member, a waiting caller's lease also follows a send through that member, without waiting for its commit.
  *   <li>A caller that is not, or no longer, waiting gets an empty result when this replica shows no message after an
  *       empty fetch or a read barrier. Polling an empty queue therefore writes no log entry.
@@ -286,10 +285,12 @@ final class WaitingCallers {
                 }
                 checkEmpty(outside);
             }
+        } else if (!paused && !notWaiting.isEmpty() && isEmpty()) {
+            checkEmpty(outside);
         }
     }
 
-    /** Messages of a cancelled fetch must be returned first, or others would overtake them. */
+    /** Messages of a cancelled fetch must be returned first, and a short fetch must not cause a surplus: others would overtake both. */
     @GuardedBy("this")
     private boolean mayFetch() {
         return !paused && fetches.cancelled == 0 && waitQueue.covered <= fetches.callers;
@@ -304,7 +305,7 @@ final class WaitingCallers {
         return waitQueue.size - waitQueue.covered < fetches.callers - fetches.waiting && !fetches.isIdle();
     }
 
-    /** Covers as many callers as the fetches in flight were proposed for, and all whom these may serve soon. */
+    /** Covers as many callers as the fetches in flight were proposed for. Further ones stay covered while these may serve them. */
     @GuardedBy("this")
     private void cover(List<Runnable> outside) {
         while (waitQueue.covered < fetches.callers) {
@@ -316,14 +317,18 @@ final class WaitingCallers {
                 notWaiting.remove(next);
             }
         }
-        while (waitQueue.covered > fetches.callers) {
-            Caller<?> last = Objects.requireNonNull(waitQueue.lastCovered());
-            if (!mode.forWorker() && last.fetch != null && last.fetch.isDueSoon()) {
-                break;
+        while (waitQueue.covered > fetches.callers && !mayServeAllCovered()) {
+            Caller<?> last = waitQueue.uncoverLast();
+            if (last != null) {
+                uncovered(last, outside);
             }
-            waitQueue.uncoverLast();
-            uncovered(last, outside);
         }
+    }
+
+    /** A pipelined fetch serves one caller. A worker does not wait, because its handlers run in no particular order. */
+    @GuardedBy("this")
+    private boolean mayServeAllCovered() {
+        return !mode.isPipelined() && !mode.forWorker() && waitQueue.covered <= fetches.messages && !fetches.isIdle();
     }
 
     /** Handles a caller that has no fetch in flight. */
@@ -615,10 +620,7 @@ final class WaitingCallers {
         paused = false;
     }
 
-    /**
-     * Handles a fetch whose outcome will never be known. Fails as many callers from the head as the fetch was proposed
-     * for.
-     */
+    /** Handles a fetch whose outcome will never be known. Fails the callers that its messages would have gone to. */
     private void lost(Fetch fetch) {
         change(outside -> onLost(fetch, outside));
     }
@@ -627,9 +629,8 @@ final class WaitingCallers {
         fetches.settle(fetch, 0, outside);
         if (fetches.remove(fetch)) { // otherwise it was cancelled or definitely failed
             Caller<?> first = waitQueue.first;
-            for (int left = fetch.callers.size();
-                    left > 0 && first != null && first.sequence <= fetch.lastCaller;
-                    left--) {
+            for (int left = fetch.messages; left > 0 && first != null && first.sequence <= fetch.lastCaller; ) {
+                left -= first.max;
                 fail(first, failures.responseLost(), outside);
                 first = waitQueue.first;
             }

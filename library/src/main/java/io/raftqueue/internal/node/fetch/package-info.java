@@ -24,7 +24,8 @@
  *       {@code ManyCallersStressTest}, {@code CallersOnCloseTest}.
  *   <li>Both hold for any order of events: {@code CallersModelTest}.
  *   <li>No message overtakes one that is being returned, and none returns after a purge: {@code CancellationStressTest}.
- *   <li>Callers that do not withdraw cause no return, whatever their batch sizes: {@code OverlappingFetchesTest}.
+ *   <li>Takes, and plain leases on a member, fetch no surplus unless a caller withdraws or a fetch is overdue:
+ *       {@code OverlappingFetchesTest}.
  *   <li>The work for a message, or for a caller that leaves, does not grow with the callers: {@code WakeUpsTest}.
  *   <li>A waiting lease shares the log entry of a send through the same member: {@code SendToHandlerTest}.
  *   <li>Waiting on an empty queue writes no log entry: {@code WaitingCallersTest}, {@code ClusterJobsTest}.

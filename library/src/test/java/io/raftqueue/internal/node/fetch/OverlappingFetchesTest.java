@@ -3,66 +3,200 @@ package io.raftqueue.internal.node.fetch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.ClosedException;
+import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.internal.base.heap.HeapBudget;
 import io.raftqueue.internal.base.lifecycle.Lifecycle;
 import io.raftqueue.internal.base.time.ManualClock;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.MessageBody;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.api.Test;
 
-/** Other members would overtake a message that is fetched and returned, so only a caller that withdraws may cause that. */
+/** Several fetches are in flight, and one comes back short because another member was faster, or loses its response. */
 @Tag("deterministic")
 class OverlappingFetchesTest {
     private static final long MINUTE = TimeUnit.MINUTES.toNanos(1);
-    private static final MessageBody BODY = new MessageBody(new byte[1], "", Map.of(), 1, null);
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void callersOfMixedBatchSizesReturnNoMessage(boolean leases) {
-        for (int seed = 0; seed < 300; seed++) {
-            play(leases ? FetchMode.LEASE : FetchMode.TAKE, seed);
+    private final ManualClock clock = new ManualClock(0);
+    private final SteppedReplica replica = new SteppedReplica(clock);
+    private final FetchedBytes memory = new FetchedBytes(1L << 30, new HeapBudget(1L << 40).share());
+    private final LocalConsumers consumers =
+            new LocalConsumers(replica, clock.newSteppedScheduler(), Runnable::run, 100, memory);
+    private final List<Caller<Integer>> callers = new ArrayList<>();
+    private int sent;
+
+    /** Other members would overtake a message that is fetched and returned. */
+    @Test
+    void callersOfMixedBatchSizesReturnNoMessage() {
+        for (int seed = 0; seed < 600; seed++) {
+            new OverlappingFetchesTest().play(seed % 2 == 0 ? FetchMode.TAKE : FetchMode.LEASE, seed);
         }
     }
 
-    private static void play(FetchMode mode, int seed) {
+    private void play(FetchMode mode, int seed) {
         var random = new Random(seed);
-        var clock = new ManualClock(0);
-        var replica = new SteppedReplica(clock);
-        var memory = new FetchedBytes(1L << 30, new HeapBudget(1L << 40).share());
-        var consumers = new LocalConsumers(replica, clock.newSteppedScheduler(), Runnable::run, 100, memory);
-        var callers = new ArrayList<Caller<Integer>>();
-        for (int step = 0; step < 300; step++) {
-            int event = step < 100 ? random.nextInt(9) : 4 + random.nextInt(5);
+        for (int step = 0; step < 400; step++) {
+            int event = step < 100 ? random.nextInt(11) : 4 + random.nextInt(7);
             if (step == 100) {
                 consumers.stop(() -> new ClosedException("closed"));
+            } else if (event == 0 && random.nextBoolean()) {
+                replica.commitRemote(send(1 + random.nextInt(8)));
             } else if (event == 0) {
-                replica.commitRemote(new Command.SendAll("orders", Collections.nCopies(1 + random.nextInt(8), BODY)));
+                var unused = replica.submit(send(1 + random.nextInt(8)), MINUTE); // an early lease may follow
             } else if (event == 1) {
                 replica.commitRemote(new Command.Take("orders", 1 + random.nextInt(8), 0));
             } else if (event < 4) {
-                var caller = new Caller<Integer>(
-                        new Lifecycle(), random.nextBoolean() ? 1 : 3, MINUTE, Runnable::run, List::size);
-                callers.add(caller);
-                consumers.enter("orders", mode, caller, random.nextBoolean() ? 0 : MINUTE);
-            } else if (event == 4 && replica.canCommit()) {
+                enter(mode, random.nextBoolean() ? 1 : 3, random.nextBoolean() ? 0 : MINUTE);
+            } else if (event < 6 && replica.canCommit()) {
                 replica.commit();
-            } else if (event == 5 && replica.canConfirm()) {
+            } else if (event == 6 && replica.canConfirm()) {
                 replica.confirm();
-            } else if (event > 5 && replica.pendingResponses() > 0) {
-                replica.respond(0);
-            } else if (event > 5 && replica.canApply()) {
-                replica.applyNext();
+            } else if (event > 6 && replica.canApply()) {
+                applyNext();
             }
             assertThat(consumers.inFlight("orders")).as("seed %d", seed).isZero();
         }
         assertThat(callers).as("seed %d", seed).allMatch(Caller::isDone);
+    }
+
+    @Test
+    void aPollOfTheEmptyQueueDoesNotWaitForTheLaterFetch() {
+        emptyTheFirstFetch(1, 3);
+        enter(FetchMode.TAKE, 1, 0);
+        replica.confirm();
+        assertThat(outcome(2)).isEqualTo("0 messages");
+    }
+
+    @Test
+    void aCallerThatTheLaterFetchCannotServeEndsAtOnceOnClose() {
+        emptyTheFirstFetch(1, 1);
+        consumers.stop(() -> new ClosedException("closed"));
+        assertThat(outcome(1)).isInstanceOf(ClosedException.class);
+    }
+
+    @Test
+    void allCallersThatALostFetchWouldHaveServedAreTold() {
+        emptyTheFirstFetch(1, 3);
+        replica.commit();
+        replica.loseResponses();
+        assertThat(List.of(outcome(0), outcome(1))).hasOnlyElementsOfType(OutcomeUnknownException.class);
+    }
+
+    @Test
+    void everyCallerLearnsThatItsResponseWasLost() {
+        commitTwoTakes();
+        replica.loseResponses();
+        while (replica.canConfirm()) {
+            replica.confirm();
+        }
+
+        assertThat(replica.gone).containsExactlyInAnyOrder(1L, 2L);
+        assertThat(outcome(0)).isInstanceOf(OutcomeUnknownException.class);
+        assertThat(outcome(1)).isInstanceOf(OutcomeUnknownException.class);
+    }
+
+    /** The HTTP server cancels its takes before the node closes. */
+    @Test
+    void closeWithoutMajorityIsUnknownAfterAnEarlierCallerCancelled() {
+        commitTwoTakes();
+        callers.get(0).cancel(false);
+        consumers.stop(() -> new ClosedException("closed"));
+        replica.loseResponses();
+        consumers.abandon(() -> new ClosedException("closed"));
+
+        assertThat(replica.gone).containsExactlyInAnyOrder(1L, 2L);
+        assertThat(outcome(1)).isInstanceOf(OutcomeUnknownException.class);
+    }
+
+    @Test
+    void longPollLearnsThatItsResponseWasLost() {
+        commitTwoTakes();
+        replica.commitRemote(send(2));
+        while (replica.canApply()) {
+            applyNext();
+        }
+        enter(FetchMode.TAKE, 1, 0);
+        enter(FetchMode.TAKE, 1, TimeUnit.SECONDS.toNanos(1));
+        replica.commit();
+        replica.commit();
+        replica.loseResponses();
+        while (clock.runNextTask(TimeUnit.SECONDS.toNanos(2))) {
+            if (replica.canConfirm()) {
+                replica.confirm();
+            }
+        }
+
+        assertThat(replica.gone).containsExactlyInAnyOrder(3L, 4L);
+        assertThat(outcome(3)).isInstanceOf(OutcomeUnknownException.class);
+    }
+
+    @Test
+    void recoveryPutsBackMessagesThatWaitedForAnEarlierResponse() {
+        commitTwoTakes();
+        replica.applyNext();
+        replica.applyNext();
+        replica.respond(1);
+
+        consumers.restart();
+        consumers.restart();
+        replica.respond(0);
+        while (replica.canCommit()) {
+            replica.commit();
+            applyNext();
+        }
+
+        assertThat(outcome(1)).isInstanceOf(OutcomeUnknownException.class);
+        assertThat(replica.history.get(replica.history.size() - 1)).containsExactlyInAnyOrder(1L, 2L);
+        assertThat(replica.queueStats("orders").available(false)).isEqualTo(2);
+    }
+
+    /** Gives each of two callers a committed take. Neither may be told that nothing was removed if it is lost. */
+    private void commitTwoTakes() {
+        replica.commitRemote(send(2));
+        applyNext();
+        for (int i = 0; i < 2; i++) {
+            enter(FetchMode.TAKE, 1, 0);
+            replica.commit();
+        }
+    }
+
+    /** Gives each of two waiting callers a fetch, and commits only the first. */
+    private void emptyTheFirstFetch(int... batchSizes) {
+        replica.commitRemote(send(2));
+        applyNext();
+        IntStream.of(batchSizes).forEach(max -> enter(FetchMode.TAKE, max, MINUTE));
+        replica.commitRemote(new Command.Take("orders", 2, 0));
+        replica.commit();
+        applyNext();
+        applyNext();
+    }
+
+    private void enter(FetchMode mode, int max, long waitNanos) {
+        var caller = new Caller<Integer>(new Lifecycle(), max, MINUTE, Runnable::run, List::size);
+        callers.add(caller);
+        consumers.enter("orders", mode, caller, waitNanos);
+    }
+
+    private void applyNext() {
+        replica.applyNext();
+        replica.respond(0);
+    }
+
+    private Command send(int count) {
+        Stream<MessageBody> bodies = Stream.generate(() -> new MessageBody(new byte[1], "", Map.of(), ++sent, null));
+        return new Command.SendAll("orders", bodies.limit(count).toList());
+    }
+
+    private Object outcome(int caller) {
+        return callers.get(caller)
+                .<Object>handle((count, failure) -> failure != null ? failure : count + " messages")
+                .getNow("pending");
     }
 }
