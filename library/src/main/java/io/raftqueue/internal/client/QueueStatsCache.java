@@ -84,7 +84,6 @@ final class QueueStatsCache {
      * another.
      */
     void acceptArrivals(ServerReply reply) {
-
         reply.response().queues().forEach((queue, stats) -> {
             if (stats != null && stats.available(false) > 0) {
                 cache.put(queue, new CachedStats(stats, reply.requestedAt()));

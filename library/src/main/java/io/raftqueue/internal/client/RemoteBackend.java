@@ -152,7 +152,6 @@ public final class RemoteBackend implements ClientBackend, OutcomeSource {
     }
 
     private Requests newRequests() {
-
         return new Requests(
                 new RequestSender(servers, lifecycle, supervisor, threads, this::onFetchResponse),
                 new ReadBarrierBatcher(servers, this::onResponse),

@@ -553,7 +553,6 @@ class LaneTest extends LaneFixture {
     @ParameterizedTest
     @MethodSource("commands")
     void requestIsGivenUpOnlyIfItHoldsNoMessages(Command command, boolean givenUp) {
-
         CommandCall call = call(command, 0);
         LaneRequest request = start(call);
         assertThat(request.shouldGiveUp()).isFalse();

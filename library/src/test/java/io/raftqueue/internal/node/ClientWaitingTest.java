@@ -89,7 +89,6 @@ class ClientWaitingTest extends BalancerTestBase {
 
     @Test
     void waitThatOutlivesItsWorkerLeasesNothing() {
-
         orders.subscribe(4, delivery -> {});
         awaitWaitingOnTheNode();
         client.close();

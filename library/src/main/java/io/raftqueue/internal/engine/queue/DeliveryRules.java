@@ -680,7 +680,6 @@ final class DeliveryRules {
 
     /** Counts the end of a lease as a failure. A nack that follows the expiry of its lease is not counted again. */
     private void countFailure(QueueData queue, TrackedMessage message) {
-
         if (rules.has(Rule.RECORDS_FAILURES) && message.state == StoredState.LEASED && !message.cancelled) {
             queue.counters.failed++;
         }

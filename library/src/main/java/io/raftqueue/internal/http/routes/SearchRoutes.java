@@ -43,7 +43,6 @@ record SearchRoutes(InternalNode node, QueueRoutes queues, ScanPacer pacer) {
     private static final int MAX_CHANGES = 5_000;
 
     void addTo(RestRoutes routes) {
-
         routes.read("/queues/{}/messages/{}", Operation.BROWSE, this::get);
         routes.read("/queues/{}/messages:find", Operation.BROWSE, this::find);
         routes.read("/queues/{}/messages:search", Operation.BROWSE, this::search);

@@ -35,7 +35,6 @@ record CallerFailures(String queue, LocalConsumers consumers) {
      * @param noMemory whether the memory limit was the only obstacle
      */
     RuntimeException notStarted(Caller<?> caller, boolean returning, boolean noMemory) {
-
         String state = consumers.backend.describeState();
         Throwable rejection = consumers.returns.lastFailure(queue);
         if (returning && rejection instanceof StorageFullException) {

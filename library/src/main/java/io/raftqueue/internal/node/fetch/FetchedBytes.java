@@ -119,7 +119,6 @@ public final class FetchedBytes {
 
     /** Must be called outside the locks of {@link WaitingCallers}, because it resumes those that were denied memory. */
     void release(long bytes) {
-
         synchronized (this) {
             long released = Math.min(bytes, used); // it may have been reserved before a reset
             used -= released;

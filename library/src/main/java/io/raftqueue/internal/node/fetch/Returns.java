@@ -213,7 +213,6 @@ final class Returns {
 
     /** Called when the node closes. Logs the messages that could not be returned, and notifies their callbacks. */
     void close() {
-
         int remaining = pending.values().stream().mapToInt(messages -> messages).sum();
         List.copyOf(pending.keySet()).forEach(done -> done.accept(false));
         if (remaining > 0) {

@@ -33,7 +33,6 @@ final class ClusterMain {
     }
 
     private void start(Path directory, String[] startupArgs) throws InterruptedException {
-
         for (String member : startupArgs) {
             String id = member.substring(0, member.indexOf('='));
             RaftNodeBuilder builder =

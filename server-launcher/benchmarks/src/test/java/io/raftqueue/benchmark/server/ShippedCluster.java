@@ -30,7 +30,6 @@ final class ShippedCluster implements AutoCloseable {
     }
 
     ShippedCluster(Path directory, Map<String, String> environment, int nodes) throws IOException {
-
         processes = Processes.in(Files.createTempDirectory(Files.createDirectories(directory), "cluster"));
         cluster = new ProcessCluster(processes, nodes, SCRIPT.with(environment));
         try {

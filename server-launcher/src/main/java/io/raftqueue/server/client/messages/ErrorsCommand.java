@@ -108,7 +108,6 @@ public final class ErrorsCommand extends SingleQueueCommand {
     }
 
     private void print(List<ObjectNode> groups) {
-
         Output out = server.output();
         var rows = new ArrayList<List<String>>();
         for (ObjectNode group : groups) {

@@ -233,7 +233,6 @@ public final class WorkCommand extends SingleQueueCommand {
 
     /** Runs workers until the command stops or, with {@code --until-empty}, they are idle. */
     private void work(QueueClient client, Duration lease, QueueClient.Job job) throws InterruptedException {
-
         var workers = new ArrayList<Worker>();
         try {
             for (int remaining = parallel; remaining > 0; remaining -= MAX_CONCURRENCY) {

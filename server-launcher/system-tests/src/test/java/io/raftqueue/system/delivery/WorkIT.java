@@ -151,7 +151,6 @@ class WorkIT extends ThreeNodeFixture {
     }
 
     private void closedTerminalLetsCommandsFinish() throws Exception {
-
         assumeTrue(new ProcessBuilder("python3", "-c", "import pty").start().waitFor() == 0, "there is no python3");
         script("last.sh", "echo $body >> last-begun", "sleep 2", "echo $body >> last-ended");
         send("last", 1);

@@ -120,7 +120,6 @@ class SystemCallOrderIT extends ThreeNodeFixture {
 
     @Test
     void anEntryIsForcedBeforeTheFollowerAcknowledgesIt() throws Exception {
-
         cluster.startAll();
         int leader = cluster.leader();
         // Every send must need the traced follower, or it could fall behind and acknowledge many entries at once.
@@ -148,7 +147,6 @@ class SystemCallOrderIT extends ThreeNodeFixture {
 
     @Test
     void termAndVoteAreForcedBeforeVoteIsGrantedOrRequested() throws Exception {
-
         cluster.startAll();
         int leader = cluster.leader();
         List<SystemCalls> both = List.of(trace(cluster.node((leader + 1) % 3)), trace(cluster.node((leader + 2) % 3)));
@@ -192,7 +190,6 @@ class SystemCallOrderIT extends ThreeNodeFixture {
 
     @Test
     void entryIsForcedBeforeClientResponse() throws Exception {
-
         NodeProcess node = processes.startSingleNode();
         SystemCalls trace = trace(node);
         for (int i = 0; i < 100; i++) {
@@ -220,7 +217,6 @@ class SystemCallOrderIT extends ThreeNodeFixture {
 
     @Test
     void snapshotAndRenameAreForcedBeforeOlderFilesAreDeleted() throws Exception {
-
         NodeProcess node = processes.startSingleNode();
         String message = "x".repeat(20_000);
         for (int i = 0; i < 1_500; i++) { // fills several segments; Raft itself retains the last 1,000 entries

@@ -88,7 +88,6 @@ class FrozenLeaderRetryIT extends ThreeNodeFixture {
 
     @AfterEach
     void closeAll() {
-
         embedded.forEach(RaftNode::close);
     }
 

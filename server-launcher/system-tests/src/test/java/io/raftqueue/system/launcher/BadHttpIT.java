@@ -32,7 +32,6 @@ class BadHttpIT extends ProcessFixture {
 
     @Test
     void everyRowGetsItsStatusAndExplanation() throws Exception {
-
         NodeProcess node = processes.startSingleNode();
         String free = Integer.toString(processes.freePort());
 

@@ -103,7 +103,6 @@ class ShutdownIT extends ThreeNodeFixture {
     @Test
     @Tag("gate")
     void longPollGetsResponseBeforeShutdown() throws Exception {
-
         NodeProcess node = processes.startSingleNode();
         try (var socket = new Socket("localhost", node.http().port())) {
             var request = new PrintStream(socket.getOutputStream(), true, StandardCharsets.US_ASCII);

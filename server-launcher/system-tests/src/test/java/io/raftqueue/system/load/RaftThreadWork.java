@@ -16,7 +16,6 @@ import java.util.stream.Stream;
 record RaftThreadWork(JmxAgent agent) {
 
     long allocatedBytes() throws IOException {
-
         try (var connector = agent.connect()) {
             ThreadMXBean threads =
                     ManagementFactory.getPlatformMXBean(connector.getMBeanServerConnection(), ThreadMXBean.class);

@@ -44,7 +44,6 @@ class RecoverIT extends ThreeNodeFixture {
     }
 
     private List<Long> exported(Path directory) throws Exception {
-
         var ids = new ArrayList<Long>();
         for (String line : processes.run("export " + directory)) {
             ids.add(new ObjectMapper().readTree(line).path("id").asLong());

@@ -39,7 +39,6 @@ class DeadLetterUpgradeIT extends ProcessFixture {
 
     @Test
     void deadLettersAreManagedBeforeDuringAndAfterTheUpgrade() throws Exception {
-
         cluster.startAllWith(ReleasedJars.of(RELEASE), OLD);
         // Id 2 names one dead letter in each queue: "b" stays, because "a" has filled the dead-letter queue.
         succeeds(OLD, "set dead maxMessages=2");

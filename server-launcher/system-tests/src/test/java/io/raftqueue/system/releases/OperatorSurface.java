@@ -494,7 +494,6 @@ final class OperatorSurface {
     }
 
     private void beans(JmxAgent jmx) throws IOException, JMException {
-
         try (var connector = jmx.connect()) {
             MBeanServerConnection jvm = connector.getMBeanServerConnection();
             for (String name : List.of("type=Node,node=node01", "type=Queue,node=node01,name=mails")) {
