@@ -57,8 +57,8 @@ class SourceMutantsTest {
                 "node.PutBackTest#nextPollDoesNotOvertakeAReturningMessage",
                 change(
                         "node/fetch/WaitingCallers",
-                        "if (!paused && fetches.cancelled == 0 && waitQueue",
-                        "if (!paused && waitQueue")),
+                        "return !paused && fetches.cancelled == 0 && waitQueue",
+                        "return !paused && waitQueue")),
         LEADERLESS_TAKE_FAILS_WAITERS(
                 "node.WaitingCallersTest#waitersOutliveATimeWithoutALeader",
                 change(
