@@ -12,6 +12,7 @@ import io.raftqueue.NodeStatus;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.Role;
 import io.raftqueue.StorageFullException;
+import io.raftqueue.internal.base.heap.HeapBudget;
 import io.raftqueue.internal.base.lifecycle.Supervisor;
 import io.raftqueue.internal.base.time.Clock;
 import io.raftqueue.internal.engine.queue.BatchResult;
@@ -32,6 +33,8 @@ import io.raftqueue.internal.model.command.StoredMessage;
 import io.raftqueue.internal.model.command.StoredOutcome;
 import io.raftqueue.internal.model.command.StoredState;
 import io.raftqueue.internal.model.command.TenantStats;
+import io.raftqueue.internal.node.fetch.FetchedBytes;
+import io.raftqueue.internal.node.fetch.LocalConsumers;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -45,8 +48,10 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -225,6 +230,11 @@ public class InMemoryReplica implements Replica {
     /** Simulates a full disk. */
     public void full(boolean full) {
         this.full = full;
+    }
+
+    public LocalConsumers newConsumers(ScheduledExecutorService timer, Executor readers, int maxBytes, long memory) {
+        var fetched = new FetchedBytes(memory, new HeapBudget(1L << 40).share());
+        return new LocalConsumers(this, timer, readers, maxBytes, fetched);
     }
 
     @Override

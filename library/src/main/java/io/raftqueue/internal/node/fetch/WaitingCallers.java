@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
  *   <li>While fetches are in flight, the next one waits until it can serve as many callers, because a log entry costs
  *       far more than a message.
  *   <li>The callers that a short fetch leaves move on to the later ones. While those may serve more callers than they were
- *       proposed for, no new fetch starts, because other members would overtake its surplus. Overdue fetches are not awaited.
+ *       proposed for, no new fetch starts, because other members would overtake its surplus.
  *   <li>On a member, a waiting caller's lease also follows a send through that member, without waiting for its commit.
  *   <li>A caller that is not, or no longer, waiting gets an empty result when this replica shows no message after an
  *       empty fetch or a read barrier. Polling an empty queue therefore writes no log entry.
@@ -325,10 +325,11 @@ final class WaitingCallers {
         }
     }
 
-    /** A pipelined fetch serves one caller. A worker does not wait, because its handlers run in no particular order. */
+    /** No caller waits for a lease that is overdue, serves only one caller, or is for handlers, which run in no order. */
     @GuardedBy("this")
     private boolean mayServeAllCovered() {
-        return !mode.isPipelined() && !mode.forWorker() && waitQueue.covered <= fetches.messages && !fetches.isIdle();
+        boolean awaited = !mode.leases() || !(fetches.isIdle() || mode.isPipelined() || mode.forWorker());
+        return awaited && waitQueue.covered <= fetches.messages;
     }
 
     /** Handles a caller that has no fetch in flight. */
@@ -620,7 +621,10 @@ final class WaitingCallers {
         paused = false;
     }
 
-    /** Handles a fetch whose outcome will never be known. Fails the callers that its messages would have gone to. */
+    /**
+     * Handles a fetch whose outcome will never be known. Fails callers from the head: all that a take may have removed
+     * messages for, or as many as a lease was proposed for.
+     */
     private void lost(Fetch fetch) {
         change(outside -> onLost(fetch, outside));
     }
@@ -629,8 +633,9 @@ final class WaitingCallers {
         fetches.settle(fetch, 0, outside);
         if (fetches.remove(fetch)) { // otherwise it was cancelled or definitely failed
             Caller<?> first = waitQueue.first;
-            for (int left = fetch.messages; left > 0 && first != null && first.sequence <= fetch.lastCaller; ) {
-                left -= first.max;
+            int left = mode.leases() ? fetch.callers.size() : fetch.messages;
+            while (left > 0 && first != null && first.sequence <= fetch.lastCaller) {
+                left -= mode.leases() ? 1 : first.max;
                 fail(first, failures.responseLost(), outside);
                 first = waitQueue.first;
             }

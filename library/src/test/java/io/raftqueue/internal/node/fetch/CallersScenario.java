@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftqueue.ClosedException;
 import io.raftqueue.OverloadedException;
 import io.raftqueue.RaftQueueException;
-import io.raftqueue.internal.base.heap.HeapBudget;
 import io.raftqueue.internal.base.lifecycle.Lifecycle;
 import io.raftqueue.internal.base.time.ManualClock;
 import io.raftqueue.internal.model.command.Command;
@@ -77,12 +76,7 @@ final class CallersScenario {
         replica = new SteppedReplica(clock);
         memory = random.nextBoolean() ? 1_000_000 : 250;
         leaseQuarters = random.nextBoolean() ? 1 : 3;
-        consumers = new LocalConsumers(
-                replica,
-                clock.newSteppedScheduler(),
-                readers::add,
-                100,
-                new FetchedBytes(memory, new HeapBudget(1L << 40).share()));
+        consumers = replica.newConsumers(clock.newSteppedScheduler(), readers::add, 100, memory);
     }
 
     /** A caller and its outcome. */

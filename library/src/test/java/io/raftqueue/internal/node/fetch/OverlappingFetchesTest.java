@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.ClosedException;
 import io.raftqueue.OutcomeUnknownException;
-import io.raftqueue.internal.base.heap.HeapBudget;
 import io.raftqueue.internal.base.lifecycle.Lifecycle;
 import io.raftqueue.internal.base.time.ManualClock;
 import io.raftqueue.internal.model.command.Command;
@@ -18,6 +17,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Several fetches are in flight, and one comes back short because another member was faster, or loses its response. */
 @Tag("deterministic")
@@ -26,9 +27,8 @@ class OverlappingFetchesTest {
 
     private final ManualClock clock = new ManualClock(0);
     private final SteppedReplica replica = new SteppedReplica(clock);
-    private final FetchedBytes memory = new FetchedBytes(1L << 30, new HeapBudget(1L << 40).share());
     private final LocalConsumers consumers =
-            new LocalConsumers(replica, clock.newSteppedScheduler(), Runnable::run, 100, memory);
+            replica.newConsumers(clock.newSteppedScheduler(), Runnable::run, 100, 1L << 30);
     private final List<Caller<Integer>> callers = new ArrayList<>();
     private int sent;
 
@@ -81,12 +81,35 @@ class OverlappingFetchesTest {
         assertThat(outcome(1)).isInstanceOf(ClosedException.class);
     }
 
-    @Test
-    void allCallersThatALostFetchWouldHaveServedAreTold() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void allCallersThatAnOverdueAndThenLostTakeWouldHaveServedAreTold(boolean closes) {
         emptyTheFirstFetch(1, 3);
         replica.commit();
+        replica.applyNext();
+        if (closes) {
+            consumers.stop(() -> new ClosedException("closed"));
+        }
+        while (!closes && clock.runNextTask(MINUTE + 1)) {
+            replica.tick();
+        }
+        while (replica.canConfirm()) {
+            replica.confirm();
+        }
         replica.loseResponses();
         assertThat(List.of(outcome(0), outcome(1))).hasOnlyElementsOfType(OutcomeUnknownException.class);
+    }
+
+    @Test
+    void aLostLeaseFailsOnlyAsManyCallersAsItWasProposedFor() {
+        IntStream.of(3, 1, 1).forEach(max -> enter(FetchMode.LEASE.withRuns(FetchMode.Runs.OF_GROUPS), max, MINUTE));
+        replica.commitRemote(send(1));
+        applyNext();
+        replica.commit();
+        callers.get(0).cancel(false);
+        replica.loseResponses();
+        assertThat(outcome(1)).isInstanceOf(OutcomeUnknownException.class);
+        assertThat(outcome(2)).isEqualTo("pending");
     }
 
     @Test

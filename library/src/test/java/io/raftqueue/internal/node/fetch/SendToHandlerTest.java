@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.NodeOptions;
-import io.raftqueue.internal.base.heap.HeapBudget;
 import io.raftqueue.internal.base.lifecycle.Lifecycle;
 import io.raftqueue.internal.base.text.HeaderFilter;
 import io.raftqueue.internal.base.time.ManualClock;
@@ -332,8 +331,7 @@ class SendToHandlerTest {
     }
 
     private LocalConsumers newConsumers(int maxMessageBytes) {
-        var memory = new FetchedBytes(MEMORY_LIMIT, new HeapBudget(1L << 40).share());
-        return new LocalConsumers(log, clock.newSteppedScheduler(), Runnable::run, maxMessageBytes, memory);
+        return log.newConsumers(clock.newSteppedScheduler(), Runnable::run, maxMessageBytes, MEMORY_LIMIT);
     }
 
     private int commitsUntil(CompletableFuture<?> waiter) {

@@ -3,7 +3,6 @@ package io.raftqueue.internal.node.fetch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.ClosedException;
-import io.raftqueue.internal.base.heap.HeapBudget;
 import io.raftqueue.internal.base.lifecycle.Lifecycle;
 import io.raftqueue.internal.base.time.ManualClock;
 import io.raftqueue.internal.model.command.Command;
@@ -74,12 +73,7 @@ class WakeUpsTest {
     private LocalConsumers consumers;
 
     private void enter(long memory, int count, int max, IntFunction<String> queue, IntFunction<String> name) {
-        consumers = new LocalConsumers(
-                replica,
-                clock.newSteppedScheduler(),
-                Runnable::run,
-                100,
-                new FetchedBytes(memory, new HeapBudget(1L << 40).share()));
+        consumers = replica.newConsumers(clock.newSteppedScheduler(), Runnable::run, 100, memory);
         for (int i = 0; i < count; i++) {
             callers.add(new Caller<>(new Lifecycle(), max, HOUR, Runnable::run, List::size));
             consumers.enter(queue.apply(i), FetchMode.LEASE.named(name.apply(i)), callers.get(i), Long.MAX_VALUE / 2);
