@@ -51,7 +51,6 @@ public record MovedDeadLetters(String source, String holder) {
             InternalNode node,
             RaftQueue<EncodedMessage> holderQueue,
             Predicate<MessageStatus<EncodedMessage>> visitor) {
-
         var unused = holderQueue.size(); // a read barrier
         long end = node.nextMessageId(holderQueue);
         node.scan(holderQueue, STATES, 0, status -> {

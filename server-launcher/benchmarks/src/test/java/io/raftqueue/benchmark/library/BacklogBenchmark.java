@@ -37,7 +37,6 @@ final class BacklogBenchmark {
     void ratesAgainstAnEmptyQueue() throws Exception {
         try (ClusterProcess empty = ClusterProcess.cluster(directory.resolve("empty"), FreePorts.of(3));
                 ClusterProcess full = ClusterProcess.cluster(directory.resolve("full"), FreePorts.of(3))) {
-
             String send = "send " + COUNT + " " + WINDOW + " " + BYTES;
             String take = "take " + COUNT + " " + WINDOW;
             for (ClusterProcess cluster : List.of(empty, full)) { // JIT warm-up

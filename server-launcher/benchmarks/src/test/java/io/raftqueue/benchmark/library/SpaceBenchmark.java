@@ -32,7 +32,6 @@ final class SpaceBenchmark {
     @Test
     void diskUsage() throws Exception {
         try (ClusterProcess cluster = ClusterProcess.cluster(directory, FreePorts.of(3))) {
-
             report("new", directories());
             cluster.load("send 1 1 100 old");
             cluster.load("take 1 1 old");

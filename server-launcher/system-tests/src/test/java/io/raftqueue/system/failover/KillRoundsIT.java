@@ -27,7 +27,6 @@ class KillRoundsIT extends ThreeNodeFixture {
         var random = new Random(SEED);
         Traffic load = Traffic.on(cluster, List.of(0, 1, 2), 3, PER_SECOND);
         try (load) {
-
             for (int round = 0; round < ROUNDS; round++) {
                 long before = load.acknowledged();
                 List<Integer> victims = victims(round, random);

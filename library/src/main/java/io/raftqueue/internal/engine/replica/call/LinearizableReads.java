@@ -43,7 +43,6 @@ public final class LinearizableReads {
      */
     public LinearizableReads(
             LongConsumer requestIndex, LongConsumer cancel, BooleanSupplier held, Executor completions) {
-
         this.requestIndex = requestIndex;
         this.cancel = cancel;
         this.held = held;
