@@ -21,7 +21,7 @@ final class ScriptedWorker {
     static final Duration LEASE = Duration.ofSeconds(3);
 
     /** A delivery whose properties the test sets. */
-    static final class Message implements HeldMessage {
+    static class Message implements HeldMessage {
         final long id;
         long queueUid = 1;
         int size = 1;

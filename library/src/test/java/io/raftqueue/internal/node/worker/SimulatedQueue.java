@@ -59,16 +59,10 @@ final class SimulatedQueue {
     }
 
     /** A delivery, with what its worker knows about it. */
-    static final class Leased implements HeldMessage {
+    static final class Leased extends ScriptedWorker.Message {
         private final Stored stored;
-        private final int deliveryCount;
-        private final int expirations;
         private final long leaseNanos;
-        long leaseDeadline;
-        boolean settled;
-        boolean ended;
         boolean started;
-        boolean returned;
 
         /** Whether somebody else has returned it, or an earlier message of its run, to the queue. */
         boolean revoked;
@@ -83,11 +77,13 @@ final class SimulatedQueue {
         private @Nullable Leased previousInRun;
 
         private Leased(Stored stored, long leaseNanos, long now) {
+            super(stored.id, now + leaseNanos);
             this.stored = stored;
+            this.size = stored.size;
+            this.grouped = stored.group != null;
             this.deliveryCount = stored.deliveries;
             this.expirations = stored.expirations;
             this.leaseNanos = leaseNanos;
-            this.leaseDeadline = now + leaseNanos;
         }
 
         void onSucceeded() {
@@ -136,31 +132,6 @@ final class SimulatedQueue {
         }
 
         @Override
-        public long id() {
-            return stored.id;
-        }
-
-        @Override
-        public long queueUid() {
-            return 1;
-        }
-
-        @Override
-        public int size() {
-            return stored.size;
-        }
-
-        @Override
-        public int deliveryCount() {
-            return deliveryCount;
-        }
-
-        @Override
-        public int expirations() {
-            return expirations;
-        }
-
-        @Override
         public long runEnd() {
             return run.isEmpty() ? 0 : run.get(run.size() - 1).id();
         }
@@ -171,33 +142,8 @@ final class SimulatedQueue {
         }
 
         @Override
-        public long leaseDeadline() {
-            return leaseDeadline;
-        }
-
-        @Override
-        public boolean isSettled() {
-            return settled;
-        }
-
-        @Override
         public boolean isAckUrgent() {
             return stored.group != null || stored.id % 7 == 0;
-        }
-
-        @Override
-        public boolean hasGroup() {
-            return stored.group != null;
-        }
-
-        @Override
-        public boolean isReturned() {
-            return returned;
-        }
-
-        @Override
-        public boolean hasEnded() {
-            return ended;
         }
 
         @Override
