@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node.fetch;
 
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -88,14 +89,13 @@ final class CallerQueue {
         return caller;
     }
 
-    /** Uncovers the last covered caller and returns it, or null if there is none. */
-    @Nullable
-    Caller<?> uncoverLast() {
-        Caller<?> caller = firstUncovered == null ? last : firstUncovered.prev;
-        if (caller != null) {
-            firstUncovered = caller;
-            covered--;
-        }
-        return caller;
+    /** Requires a covered caller. */
+    Caller<?> lastCovered() {
+        return Objects.requireNonNull(firstUncovered == null ? last : firstUncovered.prev);
+    }
+
+    void uncoverLast() {
+        firstUncovered = lastCovered();
+        covered--;
     }
 }

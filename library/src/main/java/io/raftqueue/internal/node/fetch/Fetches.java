@@ -118,6 +118,11 @@ final class Fetches {
         return inFlight.size();
     }
 
+    /** Returns the sequence number of the newest caller that any of them may serve. Requires a fetch in flight. */
+    long lastCaller() {
+        return inFlight.getLast().lastCaller;
+    }
+
     /** Removes a fetch; false if it was no longer in flight. */
     boolean remove(Fetch fetch) {
         if (!fetch.inFlight) {

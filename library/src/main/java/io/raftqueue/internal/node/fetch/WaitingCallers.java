@@ -317,19 +317,25 @@ final class WaitingCallers {
                 notWaiting.remove(next);
             }
         }
-        while (waitQueue.covered > fetches.callers && !mayServeAllCovered()) {
-            Caller<?> last = waitQueue.uncoverLast();
-            if (last != null) {
-                uncovered(last, outside);
+        while (waitQueue.covered > fetches.callers) {
+            Caller<?> last = waitQueue.lastCovered();
+            boolean mayBeServed = waitQueue.covered <= fetches.messages && last.sequence <= fetches.lastCaller();
+            if (mayBeServed && awaitsFetchesOfOthers(last)) {
+                break;
             }
+            last.inDoubt |= mayBeServed && !mode.leases();
+            waitQueue.uncoverLast();
+            uncovered(last, outside);
         }
     }
 
-    /** No caller waits for a lease that is overdue, serves only one caller, or is for handlers, which run in no order. */
+    /**
+     * No caller waits for a lease that is overdue, serves only one caller, or is for handlers, which run in no order. For
+     * an overdue take, it waits no longer than its cluster timeout.
+     */
     @GuardedBy("this")
-    private boolean mayServeAllCovered() {
-        boolean awaited = !mode.leases() || !(fetches.isIdle() || mode.isPipelined() || mode.forWorker());
-        return awaited && waitQueue.covered <= fetches.messages;
+    private boolean awaitsFetchesOfOthers(Caller<?> caller) {
+        return fetches.isIdle() ? !mode.leases() && !caller.waiting : !mode.isPipelined() && !mode.forWorker();
     }
 
     /** Handles a caller that has no fetch in flight. */

@@ -24,7 +24,7 @@
  *       {@code ManyCallersStressTest}, {@code CallersOnCloseTest}.
  *   <li>Both hold for any order of events: {@code CallersModelTest}.
  *   <li>No message overtakes one that is being returned, and none returns after a purge: {@code CancellationStressTest}.
- *   <li>Takes, and plain leases on a member, fetch no surplus unless a caller withdraws or a lease is overdue:
+ *   <li>Takes, and plain leases on a member, fetch no surplus unless a caller withdraws or a fetch is overdue:
  *       {@code OverlappingFetchesTest}.
  *   <li>The work for a message, or for a caller that leaves, does not grow with the callers: {@code WakeUpsTest}.
  *   <li>A waiting lease shares the log entry of a send through the same member: {@code SendToHandlerTest}.

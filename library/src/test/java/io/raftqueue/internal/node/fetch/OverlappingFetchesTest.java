@@ -3,11 +3,13 @@ package io.raftqueue.internal.node.fetch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.ClosedException;
+import io.raftqueue.NoLeaderException;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.internal.base.lifecycle.Lifecycle;
 import io.raftqueue.internal.base.time.ManualClock;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.MessageBody;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -18,7 +20,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Several fetches are in flight, and one comes back short because another member was faster, or loses its response. */
 @Tag("deterministic")
@@ -68,7 +70,7 @@ class OverlappingFetchesTest {
 
     @Test
     void aPollOfTheEmptyQueueDoesNotWaitForTheLaterFetch() {
-        emptyTheFirstFetch(1, 3);
+        emptyTheFirstFetch(MINUTE, 1, 3);
         enter(FetchMode.TAKE, 1, 0);
         replica.confirm();
         assertThat(outcome(2)).isEqualTo("0 messages");
@@ -76,28 +78,46 @@ class OverlappingFetchesTest {
 
     @Test
     void aCallerThatTheLaterFetchCannotServeEndsAtOnceOnClose() {
-        emptyTheFirstFetch(1, 1);
+        emptyTheFirstFetch(MINUTE, 1, 1);
         consumers.stop(() -> new ClosedException("closed"));
         assertThat(outcome(1)).isInstanceOf(ClosedException.class);
     }
 
     @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void allCallersThatAnOverdueAndThenLostTakeWouldHaveServedAreTold(boolean closes) {
-        emptyTheFirstFetch(1, 3);
-        replica.commit();
-        replica.applyNext();
+    @CsvSource({"1, false", "2, false", "1, true"})
+    void allCallersThatAnOverdueAndThenLostTakeWouldHaveServedAreTold(int waitMinutes, boolean closes) {
+        emptyTheFirstFetch(waitMinutes * MINUTE, 1, 3);
         if (closes) {
             consumers.stop(() -> new ClosedException("closed"));
         }
-        while (!closes && clock.runNextTask(MINUTE + 1)) {
-            replica.tick();
-        }
-        while (replica.canConfirm()) {
-            replica.confirm();
-        }
+        commitAndTimeOut();
+        confirmReads();
         replica.loseResponses();
+        clock.advance(Duration.ofMinutes(1));
+        confirmReads();
         assertThat(List.of(outcome(0), outcome(1))).hasOnlyElementsOfType(OutcomeUnknownException.class);
+    }
+
+    @Test
+    void anOverdueBatchTakeDoesNotStopLaterTakes() {
+        emptyTheFirstFetch(2 * MINUTE, 1, 3);
+        commitAndTimeOut();
+        replica.commitRemote(send(5));
+        replica.applyNext();
+        assertThat(replica.canCommit()).as("a new take").isTrue();
+    }
+
+    @Test
+    void aLaterCallerDoesNotWaitForAnOverdueTakeThatCannotServeIt() {
+        replica.commitRemote(send(1));
+        applyNext();
+        enter(FetchMode.TAKE, 3, 3 * MINUTE);
+        commitAndTimeOut();
+        replica.commitRemote(send(5));
+        replica.applyNext();
+        replica.rejectsAll = true;
+        enter(FetchMode.TAKE, 1, 0);
+        assertThat(outcome(1)).isInstanceOf(NoLeaderException.class);
     }
 
     @Test
@@ -116,9 +136,7 @@ class OverlappingFetchesTest {
     void everyCallerLearnsThatItsResponseWasLost() {
         commitTwoTakes();
         replica.loseResponses();
-        while (replica.canConfirm()) {
-            replica.confirm();
-        }
+        confirmReads();
 
         assertThat(replica.gone).containsExactlyInAnyOrder(1L, 2L);
         assertThat(outcome(0)).isInstanceOf(OutcomeUnknownException.class);
@@ -151,9 +169,7 @@ class OverlappingFetchesTest {
         replica.commit();
         replica.loseResponses();
         while (clock.runNextTask(TimeUnit.SECONDS.toNanos(2))) {
-            if (replica.canConfirm()) {
-                replica.confirm();
-            }
+            confirmReads();
         }
 
         assertThat(replica.gone).containsExactlyInAnyOrder(3L, 4L);
@@ -191,14 +207,28 @@ class OverlappingFetchesTest {
     }
 
     /** Gives each of two waiting callers a fetch, and commits only the first. */
-    private void emptyTheFirstFetch(int... batchSizes) {
+    private void emptyTheFirstFetch(long waitNanos, int... batchSizes) {
         replica.commitRemote(send(2));
         applyNext();
-        IntStream.of(batchSizes).forEach(max -> enter(FetchMode.TAKE, max, MINUTE));
+        IntStream.of(batchSizes).forEach(max -> enter(FetchMode.TAKE, max, waitNanos));
         replica.commitRemote(new Command.Take("orders", 2, 0));
         replica.commit();
         applyNext();
         applyNext();
+    }
+
+    /** Applies the next take, whose response does not arrive within the timeout. */
+    private void commitAndTimeOut() {
+        replica.commit();
+        replica.applyNext();
+        clock.advance(Duration.ofMinutes(1));
+        replica.tick();
+    }
+
+    private void confirmReads() {
+        while (replica.canConfirm()) {
+            replica.confirm();
+        }
     }
 
     private void enter(FetchMode mode, int max, long waitNanos) {
