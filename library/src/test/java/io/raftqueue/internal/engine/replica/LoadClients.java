@@ -3,6 +3,7 @@ package io.raftqueue.internal.engine.replica;
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.OverloadedException;
 import io.raftqueue.StorageFullException;
+import io.raftqueue.internal.base.text.Causes;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.MessageBody;
 import io.raftqueue.internal.model.command.MessageCodec;
@@ -137,10 +138,8 @@ final class LoadClients {
             try {
                 onResult(c, c.result().join());
                 succeeded++;
-            } catch (CompletionException e) {
-                onFailure(c, e.getCause());
-            } catch (CancellationException e) {
-                onFailure(c, e);
+            } catch (CompletionException | CancellationException e) {
+                onFailure(c, Causes.unwrap(e));
             }
         }
     }

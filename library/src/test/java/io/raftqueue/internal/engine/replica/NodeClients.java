@@ -4,6 +4,7 @@ import static io.raftqueue.internal.engine.replica.Bodies.numbered;
 
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.OverloadedException;
+import io.raftqueue.internal.base.text.Causes;
 import io.raftqueue.internal.engine.replica.call.ClientSession;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.MessageCodec;
@@ -145,10 +146,8 @@ final class NodeClients {
             calls.remove(i);
             try {
                 onResult(c, c.result().join());
-            } catch (CompletionException e) {
-                onFailure(c, e.getCause());
-            } catch (CancellationException e) {
-                onFailure(c, e);
+            } catch (CompletionException | CancellationException e) {
+                onFailure(c, Causes.unwrap(e));
             }
         }
     }
