@@ -493,7 +493,7 @@ final class WaitingCallers {
     /** Handles the result of a fetch, which is null if it will never be known. May run on the backend's threads. */
     void onResult(Fetch fetch, @Nullable Result result) {
         if (result == null) {
-            lost(fetch);
+            change(outside -> onLost(fetch, outside));
         } else {
             commands.read(result, fetch.submittedAt, messages -> arrived(fetch, messages));
         }
@@ -631,16 +631,12 @@ final class WaitingCallers {
      * Handles a fetch whose outcome will never be known. Fails callers from the head: all that a take may have removed
      * messages for, or as many as a lease was proposed for.
      */
-    private void lost(Fetch fetch) {
-        change(outside -> onLost(fetch, outside));
-    }
-
     private synchronized void onLost(Fetch fetch, List<Runnable> outside) {
         fetches.settle(fetch, 0, outside);
         if (fetches.remove(fetch)) { // otherwise it was cancelled or definitely failed
             Caller<?> first = waitQueue.first;
             int left = mode.leases() ? fetch.callers.size() : fetch.messages;
-            while (left > 0 && first != null && first.sequence <= fetch.lastCaller) {
+            while (left > 0 && first != null && dependsOn(first, fetch)) {
                 left -= mode.leases() ? 1 : first.max;
                 fail(first, failures.responseLost(), outside);
                 first = waitQueue.first;
@@ -650,6 +646,13 @@ final class WaitingCallers {
             }
             serve(outside);
         }
+    }
+
+    /** Returns whether the lost fetch may have served the caller, or was overtaken by its take, which served another. */
+    private boolean dependsOn(Caller<?> caller, Fetch lost) {
+        Fetch own = caller.fetch;
+        boolean servedAnother = own != null && own.arrived != null && !own.inFlight;
+        return caller.sequence <= lost.lastCaller || (servedAnother && !mode.leases());
     }
 
     /**

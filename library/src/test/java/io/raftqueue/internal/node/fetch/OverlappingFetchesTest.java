@@ -92,9 +92,9 @@ class OverlappingFetchesTest {
         }
         commitAndTimeOut();
         confirmReads();
-        replica.loseResponses();
         clock.advance(Duration.ofMinutes(1));
         confirmReads();
+        replica.loseResponses();
         assertThat(List.of(outcome(0), outcome(1))).hasOnlyElementsOfType(OutcomeUnknownException.class);
     }
 
@@ -109,15 +109,22 @@ class OverlappingFetchesTest {
 
     @Test
     void aLaterCallerDoesNotWaitForAnOverdueTakeThatCannotServeIt() {
-        replica.commitRemote(send(1));
-        applyNext();
-        enter(FetchMode.TAKE, 3, 3 * MINUTE);
-        commitAndTimeOut();
-        replica.commitRemote(send(5));
-        replica.applyNext();
+        overdueTake(3);
         replica.rejectsAll = true;
         enter(FetchMode.TAKE, 1, 0);
         assertThat(outcome(1)).isInstanceOf(NoLeaderException.class);
+    }
+
+    @Test
+    void aCallerWhoseTakeOvertookALostOneIsTold() {
+        overdueTake(1);
+        enter(FetchMode.TAKE, 1, MINUTE);
+        replica.commit();
+        replica.applyNext();
+        replica.respond(2);
+        replica.loseResponses();
+        assertThat(outcome(0)).isEqualTo("1 messages");
+        assertThat(outcome(1)).isInstanceOf(OutcomeUnknownException.class);
     }
 
     @Test
@@ -215,6 +222,16 @@ class OverlappingFetchesTest {
         replica.commit();
         applyNext();
         applyNext();
+    }
+
+    /** The first caller waits for an overdue take, and further messages are ready. */
+    private void overdueTake(int max) {
+        replica.commitRemote(send(1));
+        applyNext();
+        enter(FetchMode.TAKE, max, 3 * MINUTE);
+        commitAndTimeOut();
+        replica.commitRemote(send(5));
+        replica.applyNext();
     }
 
     /** Applies the next take, whose response does not arrive within the timeout. */
