@@ -320,7 +320,8 @@ final class WaitingCallers {
         while (waitQueue.covered > fetches.callers) {
             Caller<?> last = waitQueue.lastCovered();
             boolean mayBeServed = waitQueue.covered <= fetches.messages && last.sequence <= fetches.lastCaller();
-            if (mayBeServed && awaitsFetchesOfOthers(last)) {
+            // No caller waits for a fetch that is overdue, pipelined, or for handlers, which run in no order.
+            if (mayBeServed && !fetches.isIdle() && !mode.isPipelined() && !mode.forWorker()) {
                 break;
             }
             last.inDoubt |= mayBeServed && !mode.leases();
@@ -329,20 +330,13 @@ final class WaitingCallers {
         }
     }
 
-    /**
-     * No caller waits for a lease that is overdue, serves only one caller, or is for handlers, which run in no order. For
-     * an overdue take, it waits no longer than its cluster timeout.
-     */
-    @GuardedBy("this")
-    private boolean awaitsFetchesOfOthers(Caller<?> caller) {
-        return fetches.isIdle() ? !mode.leases() && !caller.waiting : !mode.isPipelined() && !mode.forWorker();
-    }
-
     /** Handles a caller that has no fetch in flight. */
     @GuardedBy("this")
     private void uncovered(Caller<?> caller, List<Runnable> outside) {
         Supplier<RuntimeException> reason = caller.stopReason;
-        if (reason != null) {
+        if (caller.inDoubt && !caller.waiting) {
+            fail(caller, failures.responseLost(), outside);
+        } else if (reason != null) {
             remove(caller);
             outside.add(() -> caller.fail(reason.get()));
         } else if (!caller.waiting && !caller.checking) {
@@ -651,7 +645,7 @@ final class WaitingCallers {
     /** Returns whether the lost fetch may have served the caller, or was overtaken by its take, which served another. */
     private boolean dependsOn(Caller<?> caller, Fetch lost) {
         Fetch own = caller.fetch;
-        boolean servedAnother = own != null && own.arrived != null && !own.inFlight;
+        boolean servedAnother = own != null && own.arrived != null && !own.arrived.isEmpty() && !own.inFlight;
         return caller.sequence <= lost.lastCaller || (servedAnother && !mode.leases());
     }
 

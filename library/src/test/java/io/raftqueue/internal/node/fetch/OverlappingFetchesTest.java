@@ -98,10 +98,12 @@ class OverlappingFetchesTest {
         assertThat(List.of(outcome(0), outcome(1))).hasOnlyElementsOfType(OutcomeUnknownException.class);
     }
 
-    @Test
-    void anOverdueBatchTakeDoesNotStopLaterTakes() {
-        emptyTheFirstFetch(2 * MINUTE, 1, 3);
+    @ParameterizedTest
+    @CsvSource({"1", "2"})
+    void anOverdueBatchTakeDoesNotStopLaterTakes(int waitMinutes) {
+        emptyTheFirstFetch(waitMinutes * MINUTE, 1, 3);
         commitAndTimeOut();
+        enter(FetchMode.TAKE, 1, MINUTE);
         replica.commitRemote(send(5));
         replica.applyNext();
         assertThat(replica.canCommit()).as("a new take").isTrue();
@@ -115,16 +117,19 @@ class OverlappingFetchesTest {
         assertThat(outcome(1)).isInstanceOf(NoLeaderException.class);
     }
 
-    @Test
-    void aCallerWhoseTakeOvertookALostOneIsTold() {
+    @ParameterizedTest
+    @CsvSource({"4, OutcomeUnknownException", "5, pending"})
+    void aCallerWhoseTakeOvertookALostOneFailsUnlessItWasEmpty(int takenByOthers, String expected) {
         overdueTake(1);
         enter(FetchMode.TAKE, 1, MINUTE);
+        replica.commitRemote(new Command.Take("orders", takenByOthers, 0));
+        replica.applyNext();
         replica.commit();
         replica.applyNext();
-        replica.respond(2);
+        replica.respond(3);
+        callers.get(0).cancel(false); // unless that take has served it
         replica.loseResponses();
-        assertThat(outcome(0)).isEqualTo("1 messages");
-        assertThat(outcome(1)).isInstanceOf(OutcomeUnknownException.class);
+        assertThat(outcome(1)).asString().contains(expected);
     }
 
     @Test
