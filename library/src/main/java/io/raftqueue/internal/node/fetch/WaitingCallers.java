@@ -330,7 +330,7 @@ final class WaitingCallers {
         }
     }
 
-    /** Handles a caller that has no fetch in flight. */
+    /** Handles a caller that has no fetch in flight, or whose wait has ended in doubt. */
     @GuardedBy("this")
     private void uncovered(Caller<?> caller, List<Runnable> outside) {
         Supplier<RuntimeException> reason = caller.stopReason;
@@ -731,9 +731,7 @@ final class WaitingCallers {
     private void endWait(Caller<?> caller, long now, List<Runnable> outside) {
         deadlines.remove(caller);
         deadlines.start(caller, 0, now);
-        if (caller.inDoubt) {
-            fail(caller, failures.responseLost(), outside);
-        } else if (!waitQueue.isCovered(caller)) {
+        if (caller.inDoubt || !waitQueue.isCovered(caller)) {
             uncovered(caller, outside);
         }
     }
