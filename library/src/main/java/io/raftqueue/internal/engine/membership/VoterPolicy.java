@@ -67,7 +67,8 @@ final class VoterPolicy {
 
         /** Whether this voter has been away for long enough to be replaced. Nothing says that an unlisted one returns. */
         private boolean isLost() {
-            return isSilent() || (yields() && contact == Contact.UNRESPONSIVE);
+            // A leader that started after the voter stopped never learns its option.
+            return isSilent() || (!listed && option != Option.UNSET && contact == Contact.UNRESPONSIVE);
         }
 
         private Node asSilent() {

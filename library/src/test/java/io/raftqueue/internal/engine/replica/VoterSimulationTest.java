@@ -28,7 +28,7 @@ class VoterSimulationTest {
     }
 
     @ParameterizedTest
-    @ValueSource(longs = {0, 1, 7})
+    @ValueSource(longs = {0, 1, 7, 1_025_986_918}) // the last leaves a vote with an instance that does not return
     @Tag("slow")
     void theClusterRecoversByItselfWithEveryConfirmedMessage(long seed) {
         boolean withList = seed % 2 == 0;
