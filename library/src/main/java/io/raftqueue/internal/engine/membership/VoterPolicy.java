@@ -66,9 +66,11 @@ final class VoterPolicy {
         }
 
         /** Whether this voter has been away for long enough to be replaced. Nothing says that an unlisted one returns. */
-        private boolean isLost() {
-            // A leader that started after the voter stopped never learns its option.
-            return isSilent() || (!listed && option != Option.UNSET && contact == Contact.UNRESPONSIVE);
+        private boolean isLost(boolean listedSuccessor) {
+            // After a full restart, the option of a dead voter is unknown. If it lacks the option, it needs a vote when
+            // it returns, and only a listed successor ensures that one more unlisted voter is safe.
+            boolean mayYield = yields() || (!listed && option == Option.UNKNOWN && listedSuccessor);
+            return isSilent() || (mayYield && contact == Contact.UNRESPONSIVE);
         }
 
         private Node asSilent() {
@@ -116,12 +118,8 @@ final class VoterPolicy {
 
     /** Whether a step would become due if this voter never responded again. */
     static boolean wouldReplace(int target, List<Node> members, Node voter) {
-        return next(
-                        target,
-                        members.stream()
-                                .map(node -> node.equals(voter) ? node.asSilent() : node)
-                                .toList())
-                .isPresent();
+        Stream<Node> later = members.stream().map(node -> node.equals(voter) ? node.asSilent() : node);
+        return next(target, later.toList()).isPresent();
     }
 
     private Optional<Step> approachTarget() {
@@ -181,7 +179,8 @@ final class VoterPolicy {
     }
 
     private Optional<Step> demoteLost() {
-        return demotable(Node::isLost).map(node -> new Step(Action.DEMOTE, node.id(), node.describeSilence()));
+        return demotable(node -> node.isLost(candidates.stream().anyMatch(Node::listed)))
+                .map(node -> new Step(Action.DEMOTE, node.id(), node.describeSilence()));
     }
 
     private Optional<Step> demoteClosing() {

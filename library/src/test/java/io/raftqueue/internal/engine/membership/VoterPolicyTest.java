@@ -49,7 +49,8 @@ class VoterPolicyTest {
             U V W:3s x                    | DEMOTE w: it has not responded for 3 s
             U V W:3s x:behind             | nothing
             U V W:3s:old x                | nothing
-            U V W:3s:unknown x            | DEMOTE w: it has not responded for 3 s
+            U V W:3s:unknown x            | nothing
+            A B U:3s:unknown c:down x     | nothing
             A B U:3s:unknown c            | DEMOTE u: it has not responded for 3 s
             U V:3s W:3s x                 | nothing
             U V W x:3s                    | nothing
