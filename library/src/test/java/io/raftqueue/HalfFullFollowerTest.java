@@ -74,7 +74,8 @@ class HalfFullFollowerTest {
         }
         assertThat(queue(2, "backlog").size()).isEqualTo(BACKLOG);
         nodes[2].close();
-        for (int i = 0; i < 300; i++) { // more than the others can retain
+        // More than fits beside the backlog, so the others must delete entries that the follower lacks.
+        for (int i = BACKLOG; i <= (DISK_MEGABYTES << 20) / MESSAGE_BYTES; i++) {
             await().atMost(PATIENCE)
                     .pollDelay(Duration.ZERO)
                     .ignoreException(StorageFullException.class)
