@@ -9,6 +9,7 @@ import io.raftqueue.NoLeaderException;
 import io.raftqueue.QueueSettings;
 import io.raftqueue.Subscription;
 import io.raftqueue.SubscriptionStatus;
+import io.raftqueue.internal.base.time.ManualClock;
 import io.raftqueue.internal.node.SingleNodeFixture.AccessMode;
 import io.raftqueue.simulation.Threads;
 import java.util.ArrayList;
@@ -112,29 +113,28 @@ class QueueViewTest extends AccessModesTestBase {
         }
     }
 
-    /** A send is replicated to all members before the queue can reject it. */
+    /** Even a refused send is replicated. The clock is frozen, because a client's stats refresh can hide a send. */
     @Test
     void blockedPutWritesNothing() throws Exception {
-        fixture.node.configureQueue("orders", new QueueSettings(0, 100)).join();
-        view.add("x".repeat(60));
-        var puts = new ExecutorCompletionService<Boolean>(task -> {
-            Thread putter = Threads.startDaemon(task);
-            await().until(() -> putter.getState() == Thread.State.TIMED_WAITING); // a first attempt takes no lock
-        });
-        for (int i = 0; i < 4; i++) {
-            var unused = puts.submit(() -> {
-                view.put("y".repeat(60));
-                return true;
+        try (var frozen = new SingleNodeFixture(mode, new ManualClock(), 1 << 20, 1_000)) {
+            frozen.node.configureQueue("orders", new QueueSettings(0, 100)).join();
+            BlockingQueue<String> bounded = frozen.queue().asBlockingQueue();
+            assertThat(bounded.size()).isZero(); // fills a client's cache, so that it starts no refresh
+            bounded.add("x".repeat(60));
+            var puts = new ExecutorCompletionService<Boolean>(task -> {
+                Thread putter = Threads.startDaemon(task);
+                await().until(() -> putter.getState() == Thread.State.TIMED_WAITING); // a first attempt takes no lock
             });
+            for (int i = 0; i < 4; i++) {
+                var unused = puts.submit(() -> bounded.offer("y".repeat(60), 1, TimeUnit.HOURS));
+            }
+            for (int i = 0; i < 4; i++) {
+                assertThat(bounded.take()).hasSize(60);
+                assertThat(puts.take().get()).isTrue();
+            }
+            assertThat(bounded.take()).hasSize(60);
+            assertThat(frozen.node.queueStats("orders").refused()).isZero();
         }
-        assertThat(view.offer("y".repeat(60), 200, TimeUnit.MILLISECONDS)).isFalse();
-        assertThat(stats().refused()).isZero();
-        for (int i = 0; i < 4; i++) {
-            assertThat(view.take()).hasSize(60);
-            puts.take().get(); // a client may keep the older stats of a take that overlaps the put
-        }
-        assertThat(view.take()).hasSize(60);
-        assertThat(stats().refused()).isZero();
     }
 
     @Test
