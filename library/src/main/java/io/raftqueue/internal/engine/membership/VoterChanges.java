@@ -147,8 +147,7 @@ final class VoterChanges {
     void tick(long now) {
         List<Node> nodes = observe(now);
         boolean settled = consensus.configurationCommitted() && configuration().isVoter(self.incarnation());
-        // The longest-standing candidate goes first, or two members that pause in turn would pass a vote back and
-        // forth.
+        // The longest-standing candidate goes first, or two members that pause in turn would keep swapping a vote.
         List<Node> ranked = nodes.stream()
                 .sorted(Comparator.comparingLong(node -> track(node, now).candidateSince - now))
                 .toList();
