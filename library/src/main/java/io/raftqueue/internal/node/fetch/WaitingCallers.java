@@ -622,24 +622,31 @@ final class WaitingCallers {
     }
 
     /**
-     * Handles a fetch whose outcome will never be known. Fails callers from the head: all that a take may have removed
-     * messages for, or as many as a lease was proposed for.
+     * Handles a fetch whose outcome will never be known. Fails as many callers as it was proposed for. Further ones that
+     * a take may have removed messages for keep waiting, and fail only if no message arrives.
      */
     private synchronized void onLost(Fetch fetch, List<Runnable> outside) {
         fetches.settle(fetch, 0, outside);
-        if (fetches.remove(fetch)) { // otherwise it was cancelled or definitely failed
-            Caller<?> first = waitQueue.first;
-            int left = mode.leases() ? fetch.callers.size() : fetch.messages;
-            while (left > 0 && first != null && dependsOn(first, fetch)) {
-                left -= mode.leases() ? 1 : first.max;
-                fail(first, failures.responseLost(), outside);
-                first = waitQueue.first;
-            }
-            if (!mode.leases() && fetches.cancelled > 0) {
-                failCallersOfCancelledTakes(outside);
-            }
-            serve(outside);
+        if (!fetches.remove(fetch)) { // it was cancelled or definitely failed
+            return;
         }
+        int toFail = fetch.callers.size();
+        long messages = fetch.messages;
+        Caller<?> next = waitQueue.first;
+        while (next != null) {
+            Caller<?> caller = next;
+            next = caller.next;
+            boolean depends = dependsOn(caller, fetch);
+            // A caller's own take is cancelled when an earlier caller leaves. Its response may be lost together with
+            // the earlier one, which the backend reports like a take that was never sent.
+            boolean cancelled = caller.fetch != null && caller.fetch.isCancelled();
+            caller.inDoubt |= !mode.leases() && (cancelled || (depends && messages > 0));
+            messages -= depends ? caller.max : 0;
+            if ((depends && toFail-- > 0) || (caller.inDoubt && !caller.waiting)) {
+                fail(caller, failures.responseLost(), outside);
+            }
+        }
+        serve(outside);
     }
 
     /** Returns whether the lost fetch may have served the caller, or was overtaken by its take, which served another. */
@@ -647,24 +654,6 @@ final class WaitingCallers {
         Fetch own = caller.fetch;
         boolean servedAnother = own != null && own.arrived != null && !own.arrived.isEmpty() && !own.inFlight;
         return caller.sequence <= lost.lastCaller || (servedAnother && !mode.leases());
-    }
-
-    /**
-     * A caller's own take is cancelled when an earlier caller leaves. Its response may be lost together with the earlier
-     * one, which the backend reports like a take that was never sent. A caller that still waits for a message fails only
-     * if none arrives.
-     */
-    @GuardedBy("this")
-    private void failCallersOfCancelledTakes(List<Runnable> outside) {
-        Caller<?> next = waitQueue.first;
-        while (next != null) {
-            Caller<?> caller = next;
-            next = caller.next;
-            caller.inDoubt |= caller.fetch != null && caller.fetch.isCancelled();
-            if (caller.inDoubt && !caller.waiting) {
-                fail(caller, failures.responseLost(), outside);
-            }
-        }
     }
 
     /** Withdraws a caller that has cancelled or completed its own future. */

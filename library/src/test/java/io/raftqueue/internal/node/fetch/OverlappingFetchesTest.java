@@ -133,6 +133,38 @@ class OverlappingFetchesTest {
     }
 
     @Test
+    void aLostTakeIsReportedAlthoughTheTakeOfTheFirstCallerWasEmpty() {
+        overdueTake(1);
+        IntStream.range(0, 3).forEach(i -> enter(FetchMode.TAKE, 1, MINUTE)); // the last two share a take
+        replica.commitRemote(new Command.Take("orders", 5, 0));
+        replica.commit(); // empty
+        replica.commitRemote(send(1));
+        replica.commit(); // serves the caller of the overdue take
+        while (replica.canApply()) {
+            replica.applyNext();
+        }
+        while (replica.pendingResponses() > 1) {
+            replica.respond(1);
+        }
+        replica.loseResponses();
+        assertThat(outcome(0)).isEqualTo("1 messages");
+        assertThat(outcome(2)).isInstanceOf(OutcomeUnknownException.class);
+    }
+
+    @Test
+    void furtherCallersOfALostBatchTakeKeepWaitingButCannotEndEmpty() {
+        IntStream.of(100, 1, 1).forEach(max -> enter(FetchMode.TAKE, max, MINUTE));
+        replica.commitRemote(send(1));
+        applyNext();
+        replica.commit();
+        callers.get(0).cancel(false);
+        replica.loseResponses();
+        assertThat(outcome(2)).isEqualTo("pending");
+        clock.advance(Duration.ofMinutes(1));
+        assertThat(List.of(outcome(1), outcome(2))).hasOnlyElementsOfType(OutcomeUnknownException.class);
+    }
+
+    @Test
     void aLostLeaseFailsOnlyAsManyCallersAsItWasProposedFor() {
         IntStream.of(3, 1, 1).forEach(max -> enter(FetchMode.LEASE.withRuns(FetchMode.Runs.OF_GROUPS), max, MINUTE));
         replica.commitRemote(send(1));
