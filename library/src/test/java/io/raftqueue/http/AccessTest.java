@@ -394,10 +394,8 @@ class AccessTest {
                 assertStatus(403, request(shop, "DELETE /queues/orders?note=a+payload", null));
             }
             Files.writeString(file, "node04 refused\n");
-            var lines = new ArrayList<String>();
-            await().until(() ->
-                    lines.addAll(audit.drain()) && lines.stream().anyMatch(line -> line.contains("access file")));
-            assertThat(lines)
+            await().until(() -> audit.peek().stream().anyMatch(line -> line.contains("access file")));
+            assertThat(audit.peek())
                     .startsWith(
                             "INFO ops from 127.0.0.1: PUT /queues/orders 204 {\"maxMessages\":\\u000a9}",
                             "INFO ops from 127.0.0.1: DELETE /queues/orders/messages?timeout=5s 200",

@@ -378,13 +378,11 @@ class TopicsTest extends ServedNodeFixture {
     void aSubscriberThatStartsToDropIsLoggedOnce() {
         try (var log = new LoggedLines(DropMonitor.class)) {
             fillSubscribers();
-            List<String> logged = new ArrayList<>();
             await().during(Duration.ofSeconds(2)).atMost(WAIT).until(() -> {
                 sendFree();
-                logged.addAll(log.drain());
-                return !logged.isEmpty();
+                return !log.peek().isEmpty();
             });
-            assertThat(logged)
+            assertThat(log.peek())
                     .singleElement()
                     .asString()
                     .startsWith("WARN subscriber " + emails + " of topic " + name + " is full");

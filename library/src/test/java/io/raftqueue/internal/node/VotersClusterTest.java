@@ -37,7 +37,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.FutureTask;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -116,12 +115,7 @@ class VotersClusterTest {
     @Tag("gate")
     void theLogWarnsOfALostMajorityButNotOfOrdinaryChanges() {
         List<String> addresses = ReplicasFixture.freeAddresses(4);
-        List<String> lines = new ArrayList<>();
         try (var log = new LoggedLines(ClusterEventLog.class)) {
-            Consumer<String> awaitLine = text -> runUntil(() -> {
-                lines.addAll(log.drain());
-                return lines.stream().anyMatch(line -> line.contains(text));
-            });
             IntStream.range(0, 4).forEach(node -> running.add(start(node, addresses)));
             runUntilReady();
             long readyAt = clock.nanoTime();
@@ -129,11 +123,11 @@ class VotersClusterTest {
 
             running.remove(2).crash();
             running.remove(1).crash();
-            awaitLine.accept("node01 is not ready: no leader");
+            runUntil(() -> log.peek().toString().contains("node01 is not ready: no leader"));
             running.add(start(1, addresses));
-            awaitLine.accept("node01 is ready again");
+            runUntil(() -> log.peek().toString().contains("node01 is ready again"));
 
-            assertThat(lines)
+            assertThat(log.peek())
                     .anyMatch(line -> line.startsWith("WARN node01 is not ready: no leader"))
                     .contains("INFO node01 is ready again")
                     .containsOnlyOnce("INFO node01 sees a new standby: node04");

@@ -172,15 +172,12 @@ class ClusterOverTlsTest {
         String good = Files.readString(file);
         try (var log = new LoggedLines(NodeTls.class)) {
             TestAuthority.write(file, shop.member("node02").pem());
-            List<String> lines = new ArrayList<>();
-            await().untilAsserted(() -> {
-                lines.addAll(log.drain());
-                assertThat(lines)
-                        .singleElement()
-                        .asString()
-                        .startsWith("ERROR the new certificates are rejected, and the old ones stay")
-                        .contains("its certificate is for urn:raftqueue:shop:node02, and this node is node01");
-            });
+            await().until(() -> !log.peek().isEmpty());
+            assertThat(log.drain())
+                    .singleElement()
+                    .asString()
+                    .startsWith("ERROR the new certificates are rejected, and the old ones stay")
+                    .contains("its certificate is for urn:raftqueue:shop:node02, and this node is node01");
             node.queue("orders", PayloadCodec.string()).send("goes on");
             TestAuthority.write(file, good.replace("-----END PRIVATE KEY-----", ""));
             await().until(() -> log.drain().stream().anyMatch(line -> line.contains("is truncated")));

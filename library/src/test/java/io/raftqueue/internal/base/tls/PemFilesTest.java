@@ -15,7 +15,6 @@ import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
@@ -206,11 +205,9 @@ class PemFilesTest {
             Instant tomorrow = Instant.now().plus(Duration.ofDays(1));
             SHOP.issue(tomorrow, tomorrow.plusSeconds(60), "urn:raftqueue:shop:node01")
                     .writeTo(file);
-            var lines = new ArrayList<String>();
-            await().atMost(Duration.ofSeconds(30)).until(() -> lines.addAll(log.drain()));
+            await().atMost(Duration.ofSeconds(30)).until(() -> !log.peek().isEmpty());
             await().pollDelay(Duration.ofSeconds(4)).until(() -> true);
-            lines.addAll(log.drain());
-            assertThat(lines)
+            assertThat(log.peek())
                     .singleElement()
                     .asString()
                     .startsWith("ERROR the new certificates are rejected, and the old ones stay")

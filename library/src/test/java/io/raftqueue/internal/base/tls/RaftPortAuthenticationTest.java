@@ -20,7 +20,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Semaphore;
@@ -94,15 +93,12 @@ class RaftPortAuthenticationTest {
     }
 
     private void assertRejectionLogged(String reason) {
-        List<String> lines = new ArrayList<>();
-        await().untilAsserted(() -> {
-            lines.addAll(log.drain());
-            assertThat(lines)
-                    .singleElement()
-                    .asString()
-                    .startsWith("WARN rejected a connection from /127.0.0.1")
-                    .contains(reason);
-        });
+        await().until(() -> !log.peek().isEmpty());
+        assertThat(log.drain())
+                .singleElement()
+                .asString()
+                .startsWith("WARN rejected a connection from /127.0.0.1")
+                .contains(reason);
     }
 
     private void assertRejected(TestAuthority.Issued certificate, String reason) throws Exception {

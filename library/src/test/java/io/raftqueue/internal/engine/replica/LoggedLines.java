@@ -28,12 +28,16 @@ public final class LoggedLines implements AutoCloseable {
 
     /** Returns the lines logged since the last call, each prefixed with its level. */
     public List<String> drain() {
-        List<ILoggingEvent> events;
         synchronized (lines) { // the appender uses the same lock, and other threads may be logging
-            events = List.copyOf(lines.list);
+            List<String> drained = peek();
             lines.list.clear();
+            return drained;
         }
-        return events.stream()
+    }
+
+    /** Like {@link #drain}, but keeps the lines. */
+    public List<String> peek() {
+        return events().stream()
                 .map(line -> line.getLevel() + " " + line.getFormattedMessage())
                 .toList();
     }

@@ -26,7 +26,6 @@ import io.raftqueue.internal.model.command.SampleStats;
 import io.raftqueue.internal.model.command.Setting;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -49,13 +48,12 @@ class QueueMonitorsTest {
     void runningNodeLogsDeadLetter(@TempDir Path directory) {
         try (Replica replica = startStandalone("node01", directory)) {
             await().until(() -> replica.status().ready());
-            List<String> logged = new ArrayList<>();
-            await().until(
-                            () -> { // dead letters from before the node's first check are not logged
-                                reject(replica);
-                                return logged.addAll(deadLetterLines.drain());
-                            });
-            assertThat(logged)
+            // Dead letters from before the node's first check are not logged.
+            await().until(() -> {
+                reject(replica);
+                return !deadLetterLines.peek().isEmpty();
+            });
+            assertThat(deadLetterLines.peek())
                     .singleElement()
                     .asString()
                     .matches("WARN queue orders has \\d+ new dead letters?, and \\d+ in all:"
@@ -115,12 +113,11 @@ class QueueMonitorsTest {
             SendOptions acme = SendOptions.none().tenant("acme");
             orders.changeSettings(Map.of("tenantMaxMessages", "1"));
             orders.send("a", acme);
-            List<String> logged = new ArrayList<>();
             await().until(() -> {
                 assertThatThrownBy(() -> orders.send("b", acme)).isInstanceOf(QueueFullException.class);
-                return logged.addAll(capacityLines.drain());
+                return !capacityLines.peek().isEmpty();
             });
-            assertThat(logged)
+            assertThat(capacityLines.peek())
                     .singleElement()
                     .asString()
                     .startsWith("WARN queue orders refuses sends of tenant acme, which has reached tenantMaxMessages")
