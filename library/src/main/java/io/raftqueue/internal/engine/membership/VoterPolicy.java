@@ -66,10 +66,9 @@ final class VoterPolicy {
         }
 
         /** Whether this voter has been away for long enough to be replaced. Nothing says that an unlisted one returns. */
-        private boolean isLost(boolean listedSuccessor) {
-            // After a full restart, the option of a dead voter is unknown. If it lacks the option, it needs a vote when
-            // it returns, and only a listed successor ensures that one more unlisted voter is safe.
-            boolean mayYield = yields() || (!listed && option == Option.UNKNOWN && listedSuccessor);
+        private boolean isLost(boolean canVoteAgain) {
+            // After a full restart, the option of a dead voter is unknown. Without it, it needs a vote when it returns.
+            boolean mayYield = yields() || (!listed && option == Option.UNKNOWN && canVoteAgain);
             return isSilent() || (mayYield && contact == Contact.UNRESPONSIVE);
         }
 
@@ -179,7 +178,12 @@ final class VoterPolicy {
     }
 
     private Optional<Step> demoteLost() {
-        return demotable(node -> node.isLost(candidates.stream().anyMatch(Node::listed)))
+        // One more unlisted voter is safe only beside a listed successor, and all that need a vote must fit.
+        long needVotes = members.stream()
+                .filter(node -> node.listed() || (node.voter() && !node.yields()))
+                .count();
+        boolean canVoteAgain = candidates.stream().anyMatch(Node::listed) && needVotes <= MAX_VOTERS;
+        return demotable(node -> node.isLost(canVoteAgain))
                 .map(node -> new Step(Action.DEMOTE, node.id(), node.describeSilence()));
     }
 
