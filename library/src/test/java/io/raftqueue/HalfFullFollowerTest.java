@@ -74,13 +74,13 @@ class HalfFullFollowerTest {
         }
         assertThat(queue(2, "backlog").size()).isEqualTo(BACKLOG);
         nodes[2].close();
+        // A follower that receives a burst can be full until it has reclaimed space, and then refuses receives too.
+        var retrying = await().atMost(PATIENCE).pollDelay(Duration.ZERO).ignoreException(StorageFullException.class);
         // More than fits beside the backlog, so the others must delete entries that the follower lacks.
         for (int i = BACKLOG; i <= (DISK_MEGABYTES << 20) / MESSAGE_BYTES; i++) {
-            await().atMost(PATIENCE)
-                    .pollDelay(Duration.ZERO)
-                    .ignoreException(StorageFullException.class)
-                    .untilAsserted(() -> queue(0, "traffic").send(message(0)));
-            assertThat(queue(0, "traffic").poll()).isNotNull();
+            retrying.untilAsserted(() -> queue(0, "traffic").send(message(0)));
+            byte[] taken = retrying.until(() -> queue(0, "traffic").poll(), any -> true);
+            assertThat(taken).isNotNull();
         }
 
         try (var lines = new LoggedLines("io.raftqueue.internal.engine.replica.TransferSpace")) {
