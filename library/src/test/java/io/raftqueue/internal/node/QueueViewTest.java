@@ -138,11 +138,13 @@ class QueueViewTest extends AccessModesTestBase {
     }
 
     @Test
-    void blockedPutFailsOnClose() {
+    void putWaitsWithoutWritingAndFailsOnClose() throws Exception {
         limit(1);
         view.add("a");
+        assertThat(view.size()).isOne(); // brings a client's stats up to date
         FutureTask<Boolean> putting = putOnNewThread("b");
-        await().pollDelay(50, TimeUnit.MILLISECONDS).until(() -> !putting.isDone());
+        assertThat(view.offer("b", 200, TimeUnit.MILLISECONDS)).isFalse();
+        assertThat(stats().refused()).isZero();
         fixture.close();
         assertThatThrownBy(() -> putting.get(60, TimeUnit.SECONDS)).hasCauseInstanceOf(ClosedException.class);
     }
