@@ -28,10 +28,8 @@ class CallersOnCloseTest extends SingleNodeTestBase {
     @Test
     void closeCompletesInFlightTakes() throws Exception {
         queue.send("just in time");
-        replica.hold();
-        CompletableFuture<String> covered = longPoll();
+        CompletableFuture<String> covered = inFlight(this::longPoll);
         CompletableFuture<String> uncovered = longPoll();
-        await().until(() -> replica.heldCommands() == 1);
         replica.release();
         fixture.close();
         assertThat(covered.get(60, TimeUnit.SECONDS)).isEqualTo("just in time");
@@ -53,10 +51,8 @@ class CallersOnCloseTest extends SingleNodeTestBase {
     @Test
     void closingAHandleLetsItsWaiterHaveTheMessageThatIsBeingRemoved() throws Exception {
         queue.send("just in time");
-        replica.hold();
-        CompletableFuture<String> covered = longPoll();
+        CompletableFuture<String> covered = inFlight(this::longPoll);
         CompletableFuture<String> uncovered = longPoll();
-        await().until(() -> replica.heldCommands() == 1);
         queue.close();
         assertThatThrownBy(uncovered::join).hasCauseInstanceOf(ClosedException.class);
         assertThat(covered).isNotDone();

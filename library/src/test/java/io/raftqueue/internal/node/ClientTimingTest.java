@@ -115,14 +115,7 @@ class ClientTimingTest {
     @Test
     void callToASilentServerFailsAtItsDeadline() {
         CompletableFuture<?> sent = send(ofSeconds(1), frozen.address());
-        awaitWaitForResponse();
-
-        clock.advance(ofMillis(980));
-        assertThat(sent).isNotDone();
-        clock.advance(ofMillis(40));
-
-        await().until(sent::isDone);
-        assertThatThrownBy(sent::join).hasCauseInstanceOf(NoLeaderException.class);
+        assertTimesOutAfterASecond(sent, NoLeaderException.class);
     }
 
     @Test
@@ -135,13 +128,17 @@ class ClientTimingTest {
         frozen.rule = (connection, request) -> StubServer.NO_RESPONSE;
 
         CompletableFuture<?> sent = queue.sendAsync("second");
+        assertTimesOutAfterASecond(sent, OutcomeUnknownException.class);
+    }
+
+    private void assertTimesOutAfterASecond(CompletableFuture<?> sent, Class<? extends Exception> cause) {
         awaitWaitForResponse();
         clock.advance(ofMillis(980));
         assertThat(sent).isNotDone();
         clock.advance(ofMillis(40));
 
         await().until(sent::isDone);
-        assertThatThrownBy(sent::join).hasCauseInstanceOf(OutcomeUnknownException.class);
+        assertThatThrownBy(sent::join).hasCauseInstanceOf(cause);
     }
 
     /** A long poll looks the same as a dead server. */

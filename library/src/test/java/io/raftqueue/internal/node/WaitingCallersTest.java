@@ -156,10 +156,8 @@ class WaitingCallersTest extends SingleNodeTestBase {
     @Test
     void messageOfCancelledPollGoesToAWaiter() {
         queue.send("first");
-        replica.hold();
-        CompletableFuture<String> impatient = queue.pollAsync();
+        CompletableFuture<String> impatient = inFlight(queue::pollAsync);
         CompletableFuture<String> patient = longPoll();
-        await().until(() -> replica.heldCommands() == 1);
         impatient.cancel(false);
         replica.release();
         assertThat(patient.join()).isEqualTo("first");
@@ -202,10 +200,8 @@ class WaitingCallersTest extends SingleNodeTestBase {
     @Test
     void lostResponseFailsOnlyItsWaiter() {
         queue.send("perhaps gone");
-        replica.hold();
-        CompletableFuture<String> first = longPoll();
+        CompletableFuture<String> first = inFlight(this::longPoll);
         CompletableFuture<String> second = longPoll();
-        await().until(() -> replica.heldCommands() == 1);
         replica.loseHeld();
         assertThatThrownBy(first::join).hasCauseInstanceOf(OutcomeUnknownException.class);
         replica.release();
