@@ -66,10 +66,8 @@ final class VoterPolicy {
         }
 
         /** Whether this voter has been away for long enough to be replaced. Nothing says that an unlisted one returns. */
-        private boolean isLost(boolean canVoteAgain) {
-            // After a full restart, the option of a dead voter is unknown. Without it, it needs a vote when it returns.
-            boolean mayYield = yields() || (!listed && option == Option.UNKNOWN && canVoteAgain);
-            return isSilent() || (mayYield && contact == Contact.UNRESPONSIVE);
+        private boolean isLost() {
+            return isSilent() || (yields() && contact == Contact.UNRESPONSIVE);
         }
 
         private Node asSilent() {
@@ -178,13 +176,7 @@ final class VoterPolicy {
     }
 
     private Optional<Step> demoteLost() {
-        // One more unlisted voter is safe only beside a listed successor, and all that need a vote must fit.
-        long needVotes = members.stream()
-                .filter(node -> node.listed() || (node.voter() && !node.yields()))
-                .count();
-        boolean canVoteAgain = candidates.stream().anyMatch(Node::listed) && needVotes <= MAX_VOTERS;
-        return demotable(node -> node.isLost(canVoteAgain))
-                .map(node -> new Step(Action.DEMOTE, node.id(), node.describeSilence()));
+        return demotable(Node::isLost).map(node -> new Step(Action.DEMOTE, node.id(), node.describeSilence()));
     }
 
     private Optional<Step> demoteClosing() {

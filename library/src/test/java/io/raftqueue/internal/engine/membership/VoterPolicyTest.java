@@ -50,9 +50,7 @@ class VoterPolicyTest {
             U V W:3s x:behind             | nothing
             U V W:3s:old x                | nothing
             U V W:3s:unknown x            | nothing
-            A B U:3s:unknown c:down x     | nothing
-            A B U:3s:unknown c            | DEMOTE u: it has not responded for 3 s
-            A B U:3s:unknown V:old W:old X:old Y:old c | nothing
+            A B U:3s:unknown c            | nothing
             U V:3s W:3s x                 | nothing
             U V W x:3s                    | nothing
             A B C:3s u                    | nothing
