@@ -63,6 +63,9 @@ public final class Caller<R extends @Nullable Object> extends CompletableFuture<
     /** Whether a take for it may have lost a message, so that its wait must not end with "nothing was removed". */
     boolean inDoubt;
 
+    /** Whether the messages of a lost take were counted for it, so that those of the next are for other callers. */
+    boolean countedAsLost;
+
     /** The newest fetch that was proposed for it. */
     @Nullable
     Fetch fetch;

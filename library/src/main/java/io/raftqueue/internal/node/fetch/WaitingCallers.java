@@ -623,7 +623,7 @@ final class WaitingCallers {
 
     /**
      * Handles a fetch whose outcome will never be known. Fails as many callers as it was proposed for. Further ones that
-     * a take may have removed messages for keep waiting, and fail only if no message arrives.
+     * a take may have removed messages for keep waiting, and fail if their wait ends without a message.
      */
     private synchronized void onLost(Fetch fetch, List<Runnable> outside) {
         fetches.settle(fetch, 0, outside);
@@ -636,13 +636,14 @@ final class WaitingCallers {
         while (next != null) {
             Caller<?> caller = next;
             next = caller.next;
-            boolean depends = dependsOn(caller, fetch);
+            boolean affected = dependsOn(caller, fetch) && (mode.leases() || messages > 0);
             // A caller's own take is cancelled when an earlier caller leaves. Its response may be lost together with
             // the earlier one, which the backend reports like a take that was never sent.
             boolean cancelled = caller.fetch != null && caller.fetch.isCancelled();
-            caller.inDoubt |= !mode.leases() && (cancelled || (depends && messages > 0));
-            messages -= depends ? caller.max : 0;
-            if ((depends && toFail-- > 0) || (caller.inDoubt && !caller.waiting)) {
+            caller.inDoubt |= !mode.leases() && (cancelled || affected);
+            messages -= affected && !caller.countedAsLost ? caller.max : 0;
+            caller.countedAsLost |= affected;
+            if ((affected && toFail-- > 0) || (caller.inDoubt && !caller.waiting)) {
                 fail(caller, failures.responseLost(), outside);
             }
         }

@@ -152,26 +152,25 @@ class OverlappingFetchesTest {
     }
 
     @Test
-    void furtherCallersOfALostBatchTakeKeepWaitingButCannotEndEmpty() {
-        IntStream.of(100, 1, 1).forEach(max -> enter(FetchMode.TAKE, max, MINUTE));
-        replica.commitRemote(send(1));
-        applyNext();
-        replica.commit();
-        callers.get(0).cancel(false);
-        replica.loseResponses();
-        assertThat(outcome(2)).isEqualTo("pending");
+    void furtherCallersOfLostBatchTakesKeepWaitingButCannotEndEmpty() {
+        IntStream.of(3, 3, 1, 1, 1, 1, 1, 1).forEach(max -> enter(FetchMode.TAKE, max, MINUTE));
+        loseFetchesOfCancelledCallers(2, 3, 3);
+        assertThat(outcome(4)).isEqualTo("pending");
         clock.advance(Duration.ofMinutes(1));
-        assertThat(List.of(outcome(1), outcome(2))).hasOnlyElementsOfType(OutcomeUnknownException.class);
+        assertThat(IntStream.range(2, 8).mapToObj(this::outcome)).hasOnlyElementsOfType(OutcomeUnknownException.class);
+    }
+
+    @Test
+    void aLostTakeFailsNoCallerBehindOneThatWantsAllItsMessages() {
+        IntStream.of(1, 1, 5, 1).forEach(max -> enter(FetchMode.TAKE, max, MINUTE));
+        loseFetchesOfCancelledCallers(2, 2);
+        assertThat(outcome(3)).isEqualTo("pending");
     }
 
     @Test
     void aLostLeaseFailsOnlyAsManyCallersAsItWasProposedFor() {
         IntStream.of(3, 1, 1).forEach(max -> enter(FetchMode.LEASE.withRuns(FetchMode.Runs.OF_GROUPS), max, MINUTE));
-        replica.commitRemote(send(1));
-        applyNext();
-        replica.commit();
-        callers.get(0).cancel(false);
-        replica.loseResponses();
+        loseFetchesOfCancelledCallers(1, 1);
         assertThat(outcome(1)).isInstanceOf(OutcomeUnknownException.class);
         assertThat(outcome(2)).isEqualTo("pending");
     }
@@ -248,6 +247,17 @@ class OverlappingFetchesTest {
             enter(FetchMode.TAKE, 1, 0);
             replica.commit();
         }
+    }
+
+    /** Each send causes a fetch, which is committed. The first callers then cancel. */
+    private void loseFetchesOfCancelledCallers(int cancelling, int... sends) {
+        for (int count : sends) {
+            replica.commitRemote(send(count));
+            applyNext();
+        }
+        IntStream.of(sends).forEach(count -> replica.commit());
+        callers.subList(0, cancelling).forEach(caller -> caller.cancel(false));
+        replica.loseResponses();
     }
 
     /** Gives each of two waiting callers a fetch, and commits only the first. */
