@@ -83,8 +83,7 @@ public final class AccessFile {
         String line = AccessLine.parse(
                         AccessList.words(name + " sha256:" + Token.hash(token) + " " + String.join(" ", words)))
                 .toString();
-        // Appending rather than replacing preserves the owner and permissions, and works if the file itself is a mount
-        // point.
+        // Unlike replacing, appending keeps the owner and permissions, and works if the file itself is a mount point.
         try (FileChannel channel = FileChannel.open(
                         file,
                         Set.of(StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE),

@@ -94,8 +94,7 @@ final class ServerConnection {
         }
         requestTimeout.awaitProgress();
         if (channel.getLocalAddress().equals(channel.getRemoteAddress())) {
-            // TCP self-connect: the OS chose the server's port as the local port. Reset, so that a node can bind it
-            // immediately.
+            // TCP self-connect: the OS chose the server's port as the local port. A reset lets a node bind it at once.
             socket.setSoLinger(true, 0);
             throw new ConnectException("connection refused");
         }

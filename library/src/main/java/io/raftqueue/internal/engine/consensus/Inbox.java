@@ -31,8 +31,7 @@ final class Inbox {
         if (!isCorrectlyAddressed(e) || !bounds.allow(m) || !accepts(from, m)) {
             return;
         }
-        // A vote request must not raise the term while there is a live leader, so Election handles the terms of these
-        // messages.
+        // A vote request must not raise the term while there is a live leader, so Election handles these terms.
         if (m instanceof PreVoteRequest r) {
             server.election.onPreVoteRequest(from, r);
         } else if (m instanceof PreVoteResponse r) {
