@@ -263,8 +263,8 @@ final class VoterChanges {
     }
 
     /**
-     * Whether an unlisted candidate may still have to replace a voter. One whose machine has just failed counts as live, so
-     * each must have responded since the candidate caught up.
+     * Whether a candidate may still have to replace a voter. One whose machine has just failed counts as live, so each must
+     * have responded since the candidate caught up.
      */
     private boolean mayBeNeeded(Node candidate, List<Node> nodes, long now) {
         long since = track(candidate, now).candidateSince;
@@ -293,7 +293,7 @@ final class VoterChanges {
                             || (idle
                                     && node.isCandidate()
                                     && node.option() == Option.SET
-                                    && (node.listed() || !mayBeNeeded(node, nodes, now))),
+                                    && !mayBeNeeded(node, nodes, now)),
                     node.closing() && (node.voter() ? idle && !expectsCandidate : consensus.configurationCommitted()),
                     index == changeIndex ? changeMillis : 0,
                     index == changeIndex ? change : "");

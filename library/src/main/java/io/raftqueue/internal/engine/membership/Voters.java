@@ -128,14 +128,13 @@ public final class Voters {
         }
     }
 
-    /** A leader of release 0.7.0 reports a standby as ready beside a dead voter, so an unlisted one checks itself. */
+    /** A leader of release 0.7.0 reports a standby as ready beside a dead voter, so the standby checks for one itself. */
     private boolean awaitsReplacement(Configuration members, long now) {
         if (firstReportedReadyAt == null) {
             firstReportedReadyAt = now;
         }
         return now - firstReportedReadyAt < REPLACEMENT_NANOS
                 && !members.isVoter(self.incarnation())
-                && !listed.contains(self.name())
                 && members.voters().stream()
                         .anyMatch(voter -> !isListed(voter) && !reachability.isReachable(voter, now));
     }
@@ -154,7 +153,7 @@ public final class Voters {
 
     /**
      * Whether this member may be ready without a vote: since it started or last joined, it has been a voter, or a leader
-     * has confirmed that it could be promoted, and, unless it is listed, that no voter is waiting to be replaced.
+     * has confirmed that it could be promoted, and that no voter is waiting to be replaced.
      */
     public boolean mayStandBy() {
         return confirmed;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftqueue.internal.engine.consensus.Configuration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -46,11 +47,16 @@ class VoterSimulationTest {
         fleet.nodes.network.heal();
         List<SimulatedMember> back = withList ? all.subList(0, target) : all;
         back.forEach(fleet::start);
-        fleet.awaitReady(back);
+        // A listed standby is not ready beside a dead voter, which keeps its vote for a minute after this restart.
+        Predicate<SimulatedMember> mayBeReady = m -> !withList || fleet.voters().contains(m.name);
+        fleet.awaitReady(back.stream().filter(mayBeReady).toList());
+        fleet.advance(5);
+        assertThat(back).filteredOn(m -> fleet.status(m).ready()).allMatch(mayBeReady);
 
         fleet.within(
                 70, () -> fleet.voters().size() == target && fleet.members().size() == back.size());
         assertThat(back.stream().map(member -> member.name)).containsAll(fleet.voters());
+        fleet.awaitReady(back);
         fleet.checkMessages();
     }
 
