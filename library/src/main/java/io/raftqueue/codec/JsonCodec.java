@@ -165,8 +165,8 @@ public final class JsonCodec<T> implements PayloadCodec<T> {
                 .maxStringLength(Integer.MAX_VALUE)
                 .maxNumberLength(Integer.MAX_VALUE)
                 .build();
-        // Jackson's default type factory and introspector are static, and would keep the classes of an undeployed
-        // application.
+        // Jackson's default type factory and introspector are static, and would keep an undeployed application's
+        // classes.
         LookupCache<Object, JavaType> types = new LRUMap<>(16, 200);
         return JsonMapper.builder(
                         JsonFactory.builder().streamReadConstraints(constraints).build())

@@ -164,8 +164,7 @@ public final class HttpAdapterBuilder {
         InetSocketAddress socketAddress = resolve(listen);
         InternalNode served = InternalNode.of(node);
         NodeTls peerTls = served.tls();
-        // The clients of a wrapped node use plain HTTP unless tls() is set, because earlier releases inherited nothing
-        // there.
+        // The clients of a wrapped node use plain HTTP unless tls() is set: earlier releases inherited nothing there.
         NodeTls nodeTls = served.isWrapped() ? null : peerTls;
         boolean encrypted = tlsOverridden == null ? nodeTls != null : tls != null;
         boolean prefers =

@@ -141,8 +141,7 @@ final class Server {
                 && !leader.equals(from)
                 && !isKnownMember(leader)
                 && storage.termAt(storage.lastIndex()) < term()) {
-            // The earlier sender was not a member and none of its entries are in this log, so it was not the real
-            // leader.
+            // The earlier sender was not a member, and this log has none of its entries: it was not the real leader.
             followerLog.resetForNewTerm();
             setLeader(null);
         }

@@ -54,8 +54,7 @@ public final class TestedVersion {
             throw new IllegalStateException("RaftQueue nodes need JGroups 5, and the class path has JGroups " + found
                     + ": depend on org.jgroups:jgroups 5.4 or 5.5");
         }
-        // Maven gives Infinispan our version if RaftQueue is declared first. Its linkage error would not name the
-        // cause.
+        // Maven gives Infinispan our version if RaftQueue is declared first. Its linkage error would hide that cause.
         String infinispan = property(loader, "META-INF/maven/org.infinispan/infinispan-core/pom.properties", "version");
         if (found.startsWith("5.4.") && infinispan.matches("(1[6-9]|[2-9][0-9])\\..*")) {
             LoggerFactory.getLogger(TestedVersion.class)
