@@ -165,8 +165,7 @@ public final class JsonCodec<T> implements PayloadCodec<T> {
                 .maxStringLength(Integer.MAX_VALUE)
                 .maxNumberLength(Integer.MAX_VALUE)
                 .build();
-        // Jackson's default type factory and introspector are static, and would keep an undeployed application's
-        // classes.
+        // Jackson's default type factory and introspector are static, and would leak classes after an undeployment.
         LookupCache<Object, JavaType> types = new LRUMap<>(16, 200);
         return JsonMapper.builder(
                         JsonFactory.builder().streamReadConstraints(constraints).build())
