@@ -15,6 +15,7 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.PayloadSamples.Fate;
 import io.raftqueue.codec.PayloadSamples.Sample;
 import io.raftqueue.internal.engine.replica.LoggedLines;
+import io.raftqueue.released.Releases;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -171,16 +172,21 @@ class PayloadFidelityTest {
         }
     }
 
-    /** The release wrote the same JSON in each zone. So the test above also reads what the release wrote. */
+    static Stream<Arguments> releasesAndZones() {
+        return Releases.since("dbcc26be").stream()
+                .flatMap(release -> zones().stream().map(zone -> arguments(release, zone)));
+    }
+
+    /** A release wrote the same JSON in each zone. So the test above also reads what the releases wrote. */
     @ParameterizedTest
-    @MethodSource("zones")
-    void theBytesAreThoseOfTheRelease(String zone) throws IOException {
+    @MethodSource("releasesAndZones")
+    void theBytesAreThoseOfTheRelease(String release, String zone) throws IOException {
         useNewCodecs();
         TimeZone.setDefault(TimeZone.getTimeZone(zone));
         assertThat(PayloadSamples.json().entrySet())
                 .map(json -> json.getKey() + " " + json.getValue())
                 .containsExactlyElementsOf(
-                        Files.readAllLines(Path.of("src/test/resources/released/dbcc26be-payloads.txt")));
+                        Files.readAllLines(Path.of("src/test/resources/released", release + "-payloads.txt")));
     }
 
     record Page<T>(List<T> content) {}

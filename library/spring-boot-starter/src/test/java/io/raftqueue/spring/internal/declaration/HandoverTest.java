@@ -14,6 +14,7 @@ import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.http.Loopback;
 import io.raftqueue.internal.base.access.Token;
 import io.raftqueue.internal.model.settings.QueueSetting;
+import io.raftqueue.released.ReleasesSince;
 import io.raftqueue.spring.ReleasedStarterTest;
 import io.raftqueue.spring.StarterFixture;
 import io.raftqueue.testing.TestClock;
@@ -314,15 +315,16 @@ class HandoverTest extends StarterFixture {
     }
 
     /** An instance of 0.6.0 looks for a note by its name, and only while the queue has a ready message. */
-    @Test
-    void theNotesAreThoseOfTheReleaseAndReadyOnlyAfterTheClaimTime() throws IOException {
+    @ParameterizedTest
+    @ReleasesSince("dbcc26be")
+    void theNotesAreThoseOfTheReleaseAndReadyOnlyAfterTheClaimTime(String release) throws IOException {
         stop(start(BLUE));
         stop(start(GREEN));
         RaftQueue<String> notes = queue("billing.handover");
         assertThat(notes.inspect(EnumSet.of(MessageState.READY), 0, 10)).isEmpty();
         assertThat(notes.inspect(EnumSet.of(MessageState.DELAYED), 0, 10))
                 .map(note -> note.message().name() + "\t" + note.message().payload())
-                .containsExactlyInAnyOrderElementsOf(ReleasedStarterTest.recorded("dbcc26be", "handover.tsv"));
+                .containsExactlyInAnyOrderElementsOf(ReleasedStarterTest.recorded(release, "handover.tsv"));
 
         TestClock.of(node).advance(CLAIM_TIME);
 
