@@ -12,7 +12,7 @@
 
   <groupId>io.raftqueue</groupId>
   <artifactId>raftqueue-example-spring-boot</artifactId>
-  <version>0.8.0</version>
+  <version>0.9.0</version>
 
   <name>RaftQueue in a Spring Boot service</name>
 

@@ -1,7 +1,7 @@
 # A RaftQueue node as a container. From server-launcher, after `mvn package`; in the unpacked archive, add
 # --build-arg JAR=queue.jar to the first command:
 #
-#   docker build -f dist/Dockerfile -t raftqueue -t raftqueue:0.8.0 .
+#   docker build -f dist/Dockerfile -t raftqueue -t raftqueue:0.9.0 .
 #   docker network create queues
 #   docker run --rm -v config:/config raftqueue certs -cluster=shop node01=node01 node02=node02 node03=node03
 #   docker run --rm -v config:/config raftqueue token ops admin        # prints an operator token, once

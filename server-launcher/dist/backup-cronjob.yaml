@@ -34,7 +34,7 @@ spec:
             fsGroup: 10001
           containers:
             - name: backup
-              image: raftqueue:0.8.0
+              image: raftqueue:0.9.0
               args: ["backup", "/backups", "--keep=14"]
               env:
                 - name: RAFTQUEUE_SERVER

@@ -11,7 +11,7 @@
 name: raftqueue
 
 x-image: &image
-  image: raftqueue:0.8.0
+  image: raftqueue:0.9.0
   pull_policy: never # it is built locally
 
 x-node: &node

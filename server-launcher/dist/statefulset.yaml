@@ -137,7 +137,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: node
-          image: raftqueue:0.8.0
+          image: raftqueue:0.9.0
           env:
             - name: RAFTQUEUE_ID
               valueFrom:
