@@ -9,7 +9,7 @@ final class FailureGate {
     private final boolean nonFatal;
     private volatile @Nullable Throwable cause;
     /** The failure as reported to operators: operation, path and remedy. */
-    private volatile @Nullable LogException report;
+    private volatile @Nullable Throwable report;
 
     private volatile boolean closed;
     private volatile @Nullable Consumer<Throwable> listener;
@@ -45,6 +45,11 @@ final class FailureGate {
         return closed;
     }
 
+    /** Whether the log has neither failed nor been closed. */
+    boolean isUsable() {
+        return !closed && cause == null;
+    }
+
     void check() {
         if (closed) {
             throw new LogFailedException("the log in " + path + " is closed", null);
@@ -62,14 +67,14 @@ final class FailureGate {
 
     /** Like {@link #fail}, for a read of a file that may only make bodies missing. */
     LogException failRead(String file, String operation, Throwable failure) {
-        LogDamage repairs = closed || cause != null ? null : damage;
+        LogDamage repairs = isUsable() ? damage : null;
         LogException missing = repairs == null ? null : repairs.onUnreadable(file, failure);
         return missing != null ? missing : fail(operation, failure);
     }
 
     /** Returns whether a reader may use its own correction of a file, and if so records the damage. Another member's copy is safer. */
     boolean acceptCorrection(String file, CorruptLogException found) {
-        LogDamage repairs = closed || cause != null ? null : damage;
+        LogDamage repairs = isUsable() ? damage : null;
         return repairs != null && !repairs.isRepairable() && repairs.report(file, found);
     }
 
@@ -85,9 +90,18 @@ final class FailureGate {
                                 + ". Unacknowledged writes may be lost, and the log accepts no more writes."
                                 + " Check the disk, then restart the node",
                         failure);
-        if (nonFatal) {
-            return described;
+        if (!nonFatal) {
+            record(failure, described);
         }
+        return described;
+    }
+
+    /** Records an unchecked failure that has interrupted a change, and reports it unwrapped: memory may have run out. */
+    void abort(Throwable failure) {
+        record(failure, failure);
+    }
+
+    private void record(Throwable failure, Throwable described) {
         Consumer<Throwable> toNotify = null;
         synchronized (this) {
             if (cause == null) {
@@ -99,6 +113,5 @@ final class FailureGate {
         if (toNotify != null) {
             toNotify.accept(described);
         }
-        return described;
     }
 }

@@ -377,7 +377,12 @@ public final class IncomingSnapshot implements AutoCloseable {
                 written.add(writer.publish());
                 writer = null;
             }
-            parts.install(received, stateFile, written, beforeDiscardingOld);
+            try {
+                parts.install(received, stateFile, written, beforeDiscardingOld);
+            } catch (RuntimeException | Error e) {
+                parts.gate.abort(e); // the received files may be the only copy now, and still count as unused
+                throw e;
+            }
             closed = true;
             StoredSnapshot installed = parts.snapshots.newest().snapshot();
             onInstalled.accept(installed);
@@ -406,7 +411,10 @@ public final class IncomingSnapshot implements AutoCloseable {
         }
     }
 
-    /** Aborts an unfinished transfer and deletes the received data. */
+    /**
+     * Aborts an unfinished transfer and deletes the received data. A failed log keeps the published files: its installation may have
+     * renamed their snapshot, which only the next start can tell.
+     */
     @Override
     public synchronized void close() {
         if (!closed) {
@@ -423,8 +431,10 @@ public final class IncomingSnapshot implements AutoCloseable {
                 writer.close();
                 writer = null;
             }
-            for (String name : written) {
-                parts.disk.delete(name);
+            if (parts.gate.isUsable()) {
+                for (String name : written) {
+                    parts.disk.delete(name);
+                }
             }
             written.clear();
         } catch (IOException e) {

@@ -84,7 +84,7 @@ final class LogComponents {
     }
 
     LogComponents(
-            DiskDirectory disk,
+            DiskDirectory directory,
             UUID incarnation,
             LogOptions options,
             BodyReader format,
@@ -93,11 +93,11 @@ final class LogComponents {
             throws IOException {
         this.purpose = purpose;
         this.salvage = purpose == Purpose.SALVAGE;
-        this.disk = disk;
+        this.gate = new FailureGate(directory.path(), salvage);
+        this.disk = new GatedDirectory(directory, gate);
         this.incarnation = incarnation;
         this.options = options;
         this.checksum = new Checksum(incarnation);
-        this.gate = new FailureGate(disk.path(), salvage);
         this.state = salvage ? salvageState() : openState(disk, checksum);
         this.watermark = DurableWatermark.open(disk, checksum);
         this.clock = ClockFile.open(disk, checksum);

@@ -235,13 +235,16 @@ final class Segment {
         if (cache != null) {
             cache.forget(name, capacity);
         }
-        if (hasRuns()) {
-            runs().retire();
-            disk.delete(BodyOffsets.fileName(this));
-        }
-        disk.delete(name);
-        if (refCount == 0) {
-            closeFile();
+        try {
+            if (hasRuns()) {
+                runs().retire();
+                disk.delete(BodyOffsets.fileName(this));
+            }
+            disk.delete(name);
+        } finally {
+            if (refCount == 0) {
+                closeFile();
+            }
         }
     }
 

@@ -111,7 +111,7 @@ final class SnapshotStore {
             }
         }
         try {
-            if (!parts.gate.isClosed() && parts.gate.cause() == null) { // otherwise the next start deletes it
+            if (parts.gate.isUsable()) { // otherwise the next start deletes it
                 parts.disk.delete(SnapshotFile.fileName(index));
             }
         } catch (DiskFullException full) {

@@ -53,10 +53,21 @@
  *       durable.
  *   <li>{@code LogWriter.truncateFrom}, and {@code LogRecovery.finishTruncation} after a crash, remove entries: they conflict with the
  *       leader's, and are not committed.
- *   <li>{@code IncomingSnapshot.close} and {@code CompactedFiles.recover} delete received files: their snapshot was not installed. The
+ *   <li>{@code IncomingSnapshot.discard} and {@code CompactedFiles.recover} delete received files: their snapshot was not installed. The
  *       watermark fails a start whose installed snapshot is merely absent.
  *   <li>These hold no confirmed data: temporary files, segments without entries, offsets, the reserve, the markers of a finished restore,
  *       rejoin or move, and what {@code DeferredDeletes} could not delete at once.
+ * </ul>
+ *
+ * <p>A log that has failed or is closed deletes only temporary files ({@code GatedDirectory}), and the next start cleans up. An
+ * installation that ends in any error but a full disk fails the log. Three places outside this package delete a whole directory's files,
+ * also after a failure:
+ *
+ * <ul>
+ *   <li>{@code ReplicaStack.close}: the application has asked for a temporary directory ({@code deleteOnClose}).
+ *   <li>{@code ReplicaStack.deleteFilesIfRejected}: the cluster has rejected the node during its first start. Files that existed before
+ *       that start stay.
+ *   <li>{@code BackupRestore.empty}: a restore has not finished, and began in an empty directory. The backup has the data.
  * </ul>
  *
  * <p><b>A new generation.</b> To recover from a directory whose cluster is lost (a survivor's, or one restored from a
@@ -88,7 +99,7 @@
  *   <li>A lost body is never reported as removed, and a repair survives a crash: {@code MissingBodiesTest}, {@code BodyRepairTest}.
  *   <li>A transient fault loses nothing: {@code TransientFaultSweepTest}, {@code HarmlessRepairTest}.
  *   <li>A new generation starts atomically: {@code RecoveryScenariosTest}.
- *   <li>A snapshot is installed atomically: {@code SnapshotTransferTest}.
+ *   <li>A snapshot is installed atomically: {@code SnapshotTransferTest}; also if the log fails: {@code FailedLogDeletionsTest}.
  *   <li>Disk usage is proportional to the waiting messages: {@code SpaceAmplificationTest}.
  *   <li>Bytes read are proportional to the messages read, in any order and with bounded memory:
  *       {@code ScatteredReadsTest}; also with thousands of queues, whose heap is small and counted: {@code WideLogTest}.
