@@ -373,6 +373,16 @@ public final class Consensus {
         return server.configurations.newestIndex() <= server.commitIndex;
     }
 
+    /** Returns the other members that {@link #configuration()} removes, until it is committed. */
+    public List<Member> leavingMembers() {
+        Configuration before = configurationCommitted() ? null : server.configurations.beforeNewest();
+        return before == null
+                ? List.of()
+                : before.without(server.self).members().stream()
+                        .filter(former -> member(former.incarnation()) == null)
+                        .toList();
+    }
+
     /** Whether this server is the leader and the no-op of its term is committed. */
     public boolean serving() {
         return server.leadership != null && server.leadership.serving();

@@ -16,13 +16,15 @@ public final class MemberDamage {
     private final UUID self;
     private final Consensus consensus;
     private final FormatLevels levels;
+    private final MemberLevels currentLevels;
     /** When each damaged member last said so. */
     private final Map<UUID, Long> damagedAt = Peers.mostRecent();
 
-    MemberDamage(UUID self, Consensus consensus, FormatLevels levels) {
+    MemberDamage(UUID self, Consensus consensus, FormatLevels levels, MemberLevels currentLevels) {
         this.self = self;
         this.consensus = consensus;
         this.levels = levels;
+        this.currentLevels = currentLevels;
     }
 
     void onDamaged(UUID member, long now) {
@@ -56,6 +58,16 @@ public final class MemberDamage {
                 .toList();
     }
 
+    /**
+     * Returns the connected members that an uncommitted change removes, and that supply bodies. The change may commit only after a repair,
+     * for which they have the only copy.
+     */
+    public List<Member> leavingSuppliers() {
+        return consensus.leavingMembers().stream()
+                .filter(member -> Feature.REPAIR.isIn(currentLevels.poll(member, 0)))
+                .toList();
+    }
+
     /** Whether another member supplies bodies, or has not stated its release yet. */
     public boolean mayBeSupplied() {
         Configuration configuration = consensus.configuration();
@@ -65,7 +77,7 @@ public final class MemberDamage {
                 return true;
             }
         }
-        return false;
+        return !leavingSuppliers().isEmpty();
     }
 
     private List<Member> others() {

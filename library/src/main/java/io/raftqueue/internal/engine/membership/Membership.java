@@ -114,8 +114,8 @@ public final class Membership {
     private final Set<RelayedRequest> relayed = new HashSet<>();
 
     /**
-     * The ids of the members of the latest configuration and of the leader (empty if it is not among them); null until
-     * there is a configuration.
+     * The ids of the members of the latest configuration, of those that it removes until it is committed, and of the leader (empty if it
+     * is not among them); null until there is a configuration.
      */
     private volatile @Nullable Map<UUID, String> peerIds;
 
@@ -162,7 +162,7 @@ public final class Membership {
         this.reports = new MemberReports(self.incarnation(), consensus, peers, replica);
         this.heaps = new MemberHeaps(self.name(), replica);
         this.voters = new Voters(self, consensus, log, peers, formats, reachability, replica::changedAutomatically);
-        this.damage = new MemberDamage(self.incarnation(), consensus, formats);
+        this.damage = new MemberDamage(self.incarnation(), consensus, formats, levels);
         this.changes = new MembershipChanges(
                 self,
                 consensus,
@@ -367,6 +367,12 @@ public final class Membership {
         return Objects.equals(e.clusterId(), cluster.id()) && consensus.member(e.sender()) != null;
     }
 
+    private boolean isFromLeavingMember(Envelope e) {
+        return Objects.equals(e.clusterId(), cluster.id())
+                && consensus.leavingMembers().stream()
+                        .anyMatch(m -> m.incarnation().equals(e.sender()));
+    }
+
     private void onReport(Envelope e, MemberReport report, long now) {
         heaps.onReport(e.sender(), report.heapBytes());
         if (isFromMember(e)) {
@@ -375,6 +381,8 @@ public final class Membership {
             updateFormatLevels(consensus.configuration());
             changes.onReport(e.sender(), report.appliedIndex(), now);
             replica.received(e.sender(), report);
+        } else if (isFromLeavingMember(e)) {
+            levels.onStated(e.sender(), report.formatLevel());
         }
     }
 
@@ -591,12 +599,16 @@ public final class Membership {
             if (leader != null) {
                 peersNow.put(leader, "");
             }
+            consensus.leavingMembers().forEach(m -> peersNow.put(m.incarnation(), m.id()));
             configuration.members().forEach(m -> peersNow.put(m.incarnation(), m.id()));
             peerIds = peersNow;
         }
     }
 
-    /** Whether that server is a member or the leader; true while no members are known. Thread-safe. */
+    /**
+     * Whether that server is the leader or a member, even one whose removal is not committed yet; true while no members are known.
+     * Thread-safe.
+     */
     public boolean isPeer(UUID server) {
         Map<UUID, String> members = peerIds;
         return members == null || members.containsKey(server);

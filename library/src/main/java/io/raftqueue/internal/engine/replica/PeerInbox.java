@@ -9,7 +9,7 @@ public interface PeerInbox {
     /** This node's incarnation. Thread-safe. */
     UUID self();
 
-    /** Whether that node is a member, or is becoming one. Thread-safe. */
+    /** Whether that node is a member, is becoming one, or is being removed. Thread-safe. */
     boolean isPeer(UUID server);
 
     /** The id of that member; null if it is not known. Thread-safe. */

@@ -157,6 +157,8 @@ final class Repairs {
                 .map(Member::incarnation)
                 .filter(member -> membership.health().isUp(member, now))
                 .forEach(suppliers::add);
+        // They come last, because one that has failed silently still counts as connected.
+        membership.damage().leavingSuppliers().forEach(member -> suppliers.add(member.incarnation()));
         Runnable next = () -> inBackground(() -> new DamageSurvey(log), this::survey);
         if (needed) {
             var unused = (cannotCommit ? snapshots.rewrite() : snapshots.take())

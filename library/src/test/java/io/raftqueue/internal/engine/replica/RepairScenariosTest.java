@@ -9,12 +9,14 @@ import io.raftqueue.internal.base.time.Clock;
 import io.raftqueue.internal.base.wire.MalformedBytesException;
 import io.raftqueue.internal.engine.consensus.RaftMessage.ReadResponse;
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk.Fault;
+import io.raftqueue.internal.engine.net.PeerMessage;
 import io.raftqueue.internal.engine.net.PeerMessage.Admin;
 import io.raftqueue.internal.engine.net.PeerMessage.BodyRequest;
 import io.raftqueue.internal.engine.net.PeerMessage.BodyResponse;
 import io.raftqueue.internal.engine.net.PeerMessage.Consensus;
 import io.raftqueue.internal.engine.net.PeerMessage.Envelope;
 import io.raftqueue.internal.model.command.Command;
+import io.raftqueue.internal.model.command.CommandCodec;
 import io.raftqueue.internal.model.command.DeliveryCommand;
 import io.raftqueue.internal.model.command.MessageBody;
 import io.raftqueue.internal.model.command.MessageCodec;
@@ -31,6 +33,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Whole members find damage, and repair it from each other. */
 @Tag("deterministic")
@@ -179,6 +182,86 @@ class RepairScenariosTest {
         follower.start();
         assertHeals(leader);
         assertHeals(follower);
+    }
+
+    /** The removal commits only when the follower has the leader's snapshot, whose damaged body no remaining member has. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aMemberWhoseRemovalIsNotCommittedSuppliesBodies(boolean leaderRestarts) {
+        SimulatedMember leaving = beginRemovalBesideLaggingFollower(CommandCodec.LEVEL);
+        scenario.network = (to, message) -> !(message instanceof BodyRequest) && keepsFollowerBehind(to, message);
+        flip(leader, 2);
+        awaitDamage(leader);
+        scenario.advance(2);
+        if (leaderRestarts) {
+            scenario.nodes.crash(leader, false);
+            leader.start();
+        }
+
+        // If the leaving member were elected, it would send its own snapshot.
+        scenario.network = (to, message) -> !(to == leaving && message instanceof Consensus);
+        assertHeals(leader);
+        assertHeals(follower);
+        scenario.within(5, leader.core.consensus::configurationCommitted);
+    }
+
+    /** The network accepts large frames only from peers, and compares their certificates with their ids. */
+    @Test
+    void aLeavingMemberIsAPeerUntilItsRemovalIsCommitted() {
+        SimulatedMember leaving = beginRemovalBesideLaggingFollower(CommandCodec.LEVEL);
+        assertThat(leader.core.isPeer(leaving.incarnation())).isTrue();
+        assertThat(leader.core.idOf(leaving.incarnation())).isEqualTo(leaving.name);
+
+        scenario.network = (to, message) -> true;
+        scenario.within(30, leader.core.consensus::configurationCommitted);
+        assertThat(leader.core.isPeer(leaving.incarnation())).isFalse();
+    }
+
+    @Test
+    void anOlderMemberWhoseRemovalIsNotCommittedIsNotAsked() {
+        SimulatedMember leaving = beginRemovalBesideLaggingFollower(10);
+        scenario.network = (to, message) -> {
+            assertThat(to == leaving && message instanceof BodyRequest).isFalse();
+            return keepsFollowerBehind(to, message);
+        };
+        flip(leader, 2);
+        awaitDamage(leader);
+        scenario.advance(10);
+        assertThat(leader.core.log.damage().status().bodies()).isOne();
+    }
+
+    /** Otherwise the leader would stop at its first read of the damaged entry. */
+    @Test
+    void damageCountsAsRepairableIfOnlyALeavingMemberCanSupplyBodies() {
+        start(3);
+        follower.formatLevel = 10;
+        follower.sendsReports = false;
+        beginRemovalBesideLaggingFollower();
+        assertThat(leader.core.log.damage().isRepairable()).isTrue();
+    }
+
+    private SimulatedMember beginRemovalBesideLaggingFollower(int levelOfLeaving) {
+        start(3);
+        SimulatedMember leaving = scenario.followers().get(1);
+        leaving.formatLevel = levelOfLeaving;
+        leaving.sendsReports = levelOfLeaving == CommandCodec.LEVEL;
+        beginRemovalBesideLaggingFollower();
+        return leaving;
+    }
+
+    private void beginRemovalBesideLaggingFollower() {
+        scenario.network = this::keepsFollowerBehind;
+        fill();
+        var unused = scenario.requestChange(
+                leader, Admin.Kind.REMOVE, scenario.followers().get(1), 100);
+        scenario.advance(3);
+        assertThat(leader.core.consensus.configuration().members()).hasSize(2);
+        assertThat(leader.core.consensus.configurationCommitted()).isFalse();
+    }
+
+    /** Lets the follower respond to heartbeats, but keeps entries and snapshots from it. */
+    private boolean keepsFollowerBehind(SimulatedMember to, PeerMessage message) {
+        return to != follower || !message.isBulk();
     }
 
     /** Such a leader commits nothing until it has sent a snapshot, for which it needs its bodies. */
