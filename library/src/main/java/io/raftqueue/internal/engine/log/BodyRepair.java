@@ -76,12 +76,13 @@ public final class BodyRepair {
      */
     public long copyIntact(List<MessageRange> wanted) {
         BodyCopies own = read(wanted);
-        write(own.trusted(wanted, List.of()));
+        write(own.trusted(wanted, List.of()), Long.MAX_VALUE);
         return own.covered();
     }
 
     /**
-     * Stores the bodies that another member has supplied.
+     * Stores the bodies that another member has supplied. Once the reserve is released, they may use half of it: the queues cannot drain
+     * without them, so nothing else would free that space.
      *
      * @throws NoSpaceException if they do not fit
      */
@@ -89,7 +90,8 @@ public final class BodyRepair {
         List<MessageRange> unconfirmed =
                 supplied.corrected().stream().map(BodyCopies::rangeOf).toList();
         BodyCopies own = new BodyCollector(parts, Long.MAX_VALUE).collect(unconfirmed);
-        write(supplied.trusted(wanted, own.corrected()));
+        long maxKeptFree = parts.reserve.isPresent() ? Long.MAX_VALUE : parts.reserve.bytes() / 2;
+        write(supplied.trusted(wanted, own.corrected()), maxKeptFree);
     }
 
     private long margin() {
@@ -103,15 +105,16 @@ public final class BodyRepair {
                 full);
     }
 
-    private void write(List<byte[]> records) {
+    /** @param maxKeptFree limits the space that is left for draining, apart from that of the next snapshot */
+    private void write(List<byte[]> records, long maxKeptFree) {
         parts.snapshots.publishing.lock();
         try {
             parts.gate.check();
             // Takes may wait for the repair, so it may pass the watermark. It leaves what draining needs.
             long forDraining =
                     Math.min(parts.options.watermarkOf(parts.disk.totalBytes()) / 2, 2 * parts.reserve.bytes());
-            long keptFree =
-                    Math.max(margin(), forDraining) + parts.reserve.missingBytes() + parts.snapshots.spaceForNext();
+            long keptFree = Math.min(maxKeptFree, Math.max(margin(), forDraining) + parts.reserve.missingBytes())
+                    + parts.snapshots.spaceForNext();
             try (Compaction copy = new Compaction(parts, keptFree, bytes -> {})) {
                 copy.write(records);
                 copy.publish();
