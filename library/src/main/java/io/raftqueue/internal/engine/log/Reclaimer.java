@@ -305,6 +305,7 @@ final class Reclaimer {
         if (segments.isEmpty()) {
             return;
         }
+        segments.forEach(this::requireNoLiveMessages);
         for (Segment segment : segments) {
             parts.segments.remove(segment);
             segment.delete();
@@ -313,6 +314,15 @@ final class Reclaimer {
         parts.disk.sync();
         for (Segment segment : segments) {
             parts.disk.delete(SegmentSummary.fileName(segment));
+        }
+    }
+
+    /** Guards against a defect in the choice of files: a failed log loses nothing, and its next start counts again. */
+    private void requireNoLiveMessages(Segment segment) {
+        long live = segment.liveMessages();
+        if (live > 0) {
+            throw parts.gate.fail(
+                    "deleting " + segment.name, new IllegalStateException("it still has " + live + " live messages"));
         }
     }
 

@@ -37,7 +37,7 @@
  *   <li>{@code MessageIndex.assign} and {@code onRunsStored} replace a location: the new file is fsynced, and its table was read back. Of two
  *       files, a start prefers the one without recorded damage, and then the copy.
  *   <li>{@code Reclaimer.removeDead} and {@code delete} delete a file with its indexes, damaged or not: no message is assigned to it, the
- *       snapshot covers its entries, and no kept snapshot ends in it.
+ *       snapshot covers its entries, and no kept snapshot ends in it. {@code delete} fails the log if a segment still has live messages.
  *   <li>{@code SnapshotStore.release} deletes a snapshot: a newer one is durable, and it is neither read nor kept.
  *   <li>{@code SnapshotStore.dropUnreadableRuns} forgets locations: their messages have left, or the block has failed its checksum
  *       repeatedly. In that case the snapshot is kept until no body is missing.
