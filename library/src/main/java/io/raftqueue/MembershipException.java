@@ -10,7 +10,7 @@ public final class MembershipException extends RaftQueueException {
         UNREACHABLE,
         /**
          * The id or address is in use, the node belongs to another cluster, another change is in progress, or the
-         * cluster would lose its quorum.
+         * cluster would lose its quorum or its only reachable voter without damaged files.
          */
         CONFLICT,
         /** There is no such member. */

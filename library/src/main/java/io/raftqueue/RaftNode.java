@@ -117,9 +117,9 @@ public interface RaftNode extends QueueProvider, AutoCloseable {
     /**
      * Removes a member, which may be the leader. Can be called on any member, and is safe to retry.
      *
-     * <p>The future fails with {@link MembershipException}, and nothing is changed, if the member is unknown, or if the
-     * cluster would lose its quorum and {@code force} is false. It fails with {@link OutcomeUnknownException} if the
-     * leader does not respond before the deadline.
+     * <p>The future fails with {@link MembershipException}, and nothing is changed, if the member is unknown. Unless
+     * {@code force} is true, it also fails if the cluster would lose its quorum, or its only reachable voter without
+     * damaged files. It fails with {@link OutcomeUnknownException} if the leader does not respond before the deadline.
      */
     CompletableFuture<Void> remove(String id, boolean force, Duration deadline);
 

@@ -39,11 +39,16 @@ public final class MemberDamage {
         damagedAt.computeIfPresent(member, (same, at) -> now - at >= REPEAT_NANOS ? null : at);
     }
 
+    /** Whether another member has said that it lacks bodies, and is not known to be repaired. */
+    boolean isDamaged(UUID member) {
+        return damagedAt.containsKey(member);
+    }
+
     /** Whether a voter other than this node and the given member lacks bodies. */
     public boolean isVoterDamagedBesides(UUID excepted) {
         return others().stream()
                 .filter(member -> member.voter() && !member.incarnation().equals(excepted))
-                .anyMatch(member -> damagedAt.containsKey(member.incarnation()));
+                .anyMatch(member -> isDamaged(member.incarnation()));
     }
 
     /** Whether every member is known to run a release that repairs. */

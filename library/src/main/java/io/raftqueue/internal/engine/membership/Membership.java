@@ -172,10 +172,17 @@ public final class Membership {
                 peers,
                 formats,
                 heaps,
+                this::isDamaged,
                 voters,
                 new VoterChanges(self, consensus, voters, health, reachability, this::sendReport, replica::wallMillis));
         this.rejections = new Rejections(consensus, peers);
         this.departure = new Departure(self.incarnation(), new DepartureSurroundings());
+    }
+
+    private boolean isDamaged(Member member) {
+        return member.incarnation().equals(self.incarnation())
+                ? replica.isDamaged()
+                : damage.isDamaged(member.incarnation());
     }
 
     private final class DepartureSurroundings implements Departure.Surroundings {

@@ -21,6 +21,7 @@ import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.ObjLongConsumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -60,6 +61,7 @@ final class MembershipChanges {
     private final Peers peers;
     private final FormatLevels formats;
     private final MemberHeaps heaps;
+    private final Predicate<Member> damaged;
     private final Voters voters;
     private final VoterChanges automatic;
     private final Map<MembershipTask.Key, MembershipTask> tasks = new LinkedHashMap<>();
@@ -81,6 +83,7 @@ final class MembershipChanges {
 
     /**
      * @param hello sends a Hello to a Raft address, at the given time
+     * @param damaged whether a member, which may be this node, lacks bodies
      */
     MembershipChanges(
             LocalNode self,
@@ -91,6 +94,7 @@ final class MembershipChanges {
             Peers peers,
             FormatLevels formats,
             MemberHeaps heaps,
+            Predicate<Member> damaged,
             Voters voters,
             VoterChanges automatic) {
         this.self = self;
@@ -101,6 +105,7 @@ final class MembershipChanges {
         this.peers = peers;
         this.formats = formats;
         this.heaps = heaps;
+        this.damaged = damaged;
         this.voters = voters;
         this.automatic = automatic;
     }
@@ -431,10 +436,17 @@ final class MembershipChanges {
             return conflict(
                     target.id() + " is the only voter, and has the only copy of all messages: join another node first");
         }
-        if (voters.reports.targetOf(target.incarnation()) > 0
-                && (target.incarnation().equals(self.incarnation()) || reachability.isReachable(target, now))) {
+        if (voters.reports.targetOf(target.incarnation()) > 0 && isReachable(target, now)) {
             return conflict(target.id()
                     + " is running with the voters option, so it would join again by itself: stop it first");
+        }
+        if (!task.request.force() && isOnlyIntactVoter(target, now)) {
+            return isEarly(task, now)
+                    ? null
+                    : conflict(
+                            target.id()
+                                    + " may have the only intact copy of some messages, because every other voter has damaged files or is"
+                                    + " unreachable: wait until one of them is up and repaired, or force the removal and risk losing those messages");
         }
         if (target.incarnation().equals(self.incarnation())) {
             reachability.transferLeadership(
@@ -447,10 +459,25 @@ final class MembershipChanges {
         return change(task, current().without(target.incarnation()), task.request.force(), now);
     }
 
+    private boolean isOnlyIntactVoter(Member target, long now) {
+        return current().voters().stream()
+                .filter(voter -> isReachable(voter, now) && !damaged.test(voter))
+                .toList()
+                .equals(List.of(target));
+    }
+
+    private boolean isReachable(Member member, long now) {
+        return member.incarnation().equals(self.incarnation()) || reachability.isReachable(member, now);
+    }
+
+    /** Whether it is too early to reject the task because of members that seem to be down. */
+    private static boolean isEarly(MembershipTask task, long now) {
+        return now - task.since < FIRST_CONTACT_NANOS && now - task.deadline < 0;
+    }
+
     private @Nullable Verdict change(MembershipTask task, Configuration next, boolean force, long now) {
         long before = consensus.configurationIndex();
-        boolean early = now - task.since < FIRST_CONTACT_NANOS && now - task.deadline < 0;
-        Verdict rejection = change(next, force, early, now);
+        Verdict rejection = change(next, force, isEarly(task, now), now);
         task.started |= consensus.configurationIndex() != before;
         return rejection;
     }

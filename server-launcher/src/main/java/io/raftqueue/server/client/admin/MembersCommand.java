@@ -104,7 +104,9 @@ public final class MembersCommand implements Callable<Integer> {
                     + " be removed too.")
     int remove(
             @Parameters(paramLabel = "ID", description = "Member id.") String id,
-            @Option(names = "--force", description = "Remove it even if no majority of the remaining members is up.")
+            @Option(
+                            names = "--force",
+                            description = "Remove it even if no majority, or no undamaged voter, would be up.")
                     boolean force,
             @Mixin ServerOptions serverOptions)
             throws InterruptedException {

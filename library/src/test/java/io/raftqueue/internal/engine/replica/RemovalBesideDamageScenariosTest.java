@@ -1,0 +1,143 @@
+package io.raftqueue.internal.engine.replica;
+
+import static io.raftqueue.internal.engine.replica.Failures.failureOf;
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.JoinOutcome;
+import io.raftqueue.MembershipException;
+import io.raftqueue.internal.engine.net.PeerMessage.Admin;
+import io.raftqueue.internal.engine.net.PeerMessage.BodyResponse;
+import io.raftqueue.internal.model.command.Command;
+import io.raftqueue.internal.model.command.MessageBody;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A removal without force must not take the only intact copy of a message. Repairs do not progress until a test lets them. */
+@Tag("deterministic")
+class RemovalBesideDamageScenariosTest {
+    private NodeScenario scenario;
+    private SimulatedMember leader;
+    private SimulatedMember follower;
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void theOnlyUndamagedVoterIsRemovedOnlyAfterTheRepair(boolean leads) {
+        start(2);
+        SimulatedMember intact = leads ? leader : follower;
+        damage(leads ? follower : leader);
+
+        assertRefused(intact);
+
+        scenario.network = (to, message) -> true;
+        scenario.within(60, () -> !leader.core.isDamaged() && !follower.core.isDamaged());
+        scenario.advance(4); // until the other member's reports show it
+        assertThat(remove(intact, false)).isCompleted();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void forceRemovesTheOnlyUndamagedVoter(boolean leads) {
+        start(2);
+        damage(leads ? follower : leader);
+
+        assertThat(remove(leads ? leader : follower, true)).isCompleted();
+    }
+
+    @Test
+    void anUndamagedVoterThatIsDownDoesNotCount() {
+        start(4);
+        SimulatedMember down = scenario.followers().get(2);
+        damage(leader, scenario.followers().get(1));
+        scenario.nodes.kill(down);
+        scenario.advance(4);
+
+        assertRefused(follower);
+    }
+
+    @Test
+    void anUndamagedVoterIsRemovedIfAnotherRemains() {
+        start(3);
+        damage(leader);
+
+        assertThat(remove(follower, false)).isCompleted();
+    }
+
+    @Test
+    void aDamagedVoterIsRemovedAlthoughAllAreDamaged() {
+        start(2);
+        damage(leader, follower);
+
+        assertThat(remove(follower, false)).isCompleted();
+    }
+
+    /** The refusal would not bring its copy back, and a dead voter must be replaceable. */
+    @Test
+    void anUndamagedVoterThatIsDownIsRemoved() {
+        start(3);
+        damage(leader, scenario.followers().get(1));
+        scenario.nodes.kill(follower);
+        scenario.advance(4);
+
+        assertThat(remove(follower, false)).isCompleted();
+    }
+
+    @AfterEach
+    void noMemberHasStopped() {
+        assertThat(scenario.nodes.violations).isEmpty();
+    }
+
+    private void start(int voters) {
+        scenario = new NodeScenario(voters, 1 << 20);
+        leader = scenario.leader();
+        follower = scenario.followers().get(0);
+        for (int id = 1; id <= 30; id++) {
+            byte[] payload = ("order " + id + ".".repeat(400)).getBytes(US_ASCII);
+            scenario.apply(new Command.Send(NodeScenario.QUEUE, new MessageBody(payload, "", Map.of(), 0, null)));
+        }
+        scenario.network = (to, message) -> !(message instanceof BodyResponse);
+    }
+
+    private void damage(SimulatedMember... members) {
+        for (SimulatedMember member : members) {
+            BacklogCluster.garble(member, "order 2.");
+        }
+        for (SimulatedMember member : members) {
+            scenario.within(60, member.core::isDamaged);
+        }
+        scenario.advance(2); // until the others know it
+    }
+
+    private CompletableFuture<JoinOutcome> remove(SimulatedMember target, boolean force) {
+        var outcome = new CompletableFuture<JoinOutcome>();
+        long now = leader.now();
+        leader.core
+                .membership
+                .requests()
+                .add(Admin.Kind.REMOVE, target.name, "", force, outcome, now + TimeUnit.SECONDS.toNanos(10), now);
+        scenario.within(11, outcome::isDone);
+        return outcome;
+    }
+
+    private void assertRefused(SimulatedMember target) {
+        long term = leader.core.consensus.term();
+        long configuration = leader.core.consensus.configurationIndex();
+
+        CompletableFuture<JoinOutcome> removal = remove(target, false);
+
+        assertThat(removal).isCompletedExceptionally();
+        assertThat(failureOf(removal))
+                .isInstanceOf(MembershipException.class)
+                .hasMessageContainingAll(target.name, "only intact copy", "repaired", "force");
+        assertThat(leader.core.consensus.configurationIndex()).isEqualTo(configuration);
+        assertThat(leader.core.consensus.term())
+                .as("leadership is not transferred")
+                .isEqualTo(term);
+    }
+}
