@@ -47,7 +47,12 @@ class LostDisksTest {
                     .contains("queue recover")
                     .doesNotContain("of the 0 nodes");
             assertThat(seenByEmpty.path("what").asText()).startsWith("node01 has no data");
-            assertThat(empty.status().notReady().toString()).contains("queue recover");
+            assertThat(empty.status().notReady().toString())
+                    .containsSubsequence(
+                            "to which this node belongs",
+                            "keep the remaining volumes",
+                            "stop all nodes",
+                            "queue recover");
             assertThat(survivor.status().notReady().toString()).contains("queue recover");
         }
     }

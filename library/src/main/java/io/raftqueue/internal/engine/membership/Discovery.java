@@ -4,6 +4,7 @@ import io.raftqueue.ErrorCode;
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.internal.base.text.ClusterId;
 import io.raftqueue.internal.base.text.NodeOption;
+import io.raftqueue.internal.base.text.RecoveryAdvice;
 import io.raftqueue.internal.engine.consensus.Configuration;
 import io.raftqueue.internal.engine.consensus.Consensus;
 import io.raftqueue.internal.engine.consensus.InternalEntryCodec;
@@ -289,8 +290,9 @@ final class Discovery {
                             ErrorCode.NO_LEADER,
                             "cluster " + ClusterId.shortId(response.clusterId())
                                     + ", to which this node belongs, has no leader: start its members, each with "
-                                    + "its own directory; if a majority of the directories is lost, stop all nodes and run "
-                                    + "\"queue recover\" on a surviving one; to start a new cluster, stop them all"),
+                                    + "its own directory; if a majority of the directories is lost, "
+                                    + RecoveryAdvice.STOP_ALL_NODES
+                                    + " and run \"queue recover\" on a surviving one; to start a new cluster, stop them all"),
                     now);
         }
     }
@@ -354,7 +356,8 @@ final class Discovery {
                 && (self.voters() > 0 || !resolved.isEmpty())) {
             return "the leader of cluster " + ClusterId.shortId(found) + " to add this node through " + joinAddress
                     + "; if it has no leader, start its voters, each with its own directory; if a majority of the"
-                    + " directories is lost, stop all nodes and run \"queue recover\" on a surviving one";
+                    + " directories is lost, " + RecoveryAdvice.STOP_ALL_NODES
+                    + " and run \"queue recover\" on a surviving one";
         }
         if (!resolved.isEmpty() && cluster.id() == null) {
             return "a member at " + joinAddress + " to add this node; tried "

@@ -4,6 +4,7 @@ import io.raftqueue.ErrorCode;
 import io.raftqueue.MemberStatus;
 import io.raftqueue.NodeFigure;
 import io.raftqueue.NodeStatus;
+import io.raftqueue.internal.base.text.RecoveryAdvice;
 import io.raftqueue.internal.model.spi.RepairFigures;
 import io.raftqueue.internal.model.spi.VoterFigures;
 import java.util.ArrayList;
@@ -179,8 +180,9 @@ final class NodeHealth {
     }
 
     private static String recovery(String directory) {
-        return "stop all nodes, run \"queue recover DIR\" on " + directory + ", start that node, and then start the "
-                + "others with empty directories. Writes that had not reached that directory are lost.";
+        return RecoveryAdvice.STOP_ALL_NODES + ", run \"queue recover DIR\" on " + directory
+                + ", start that node, and then start the others with empty directories."
+                + " Writes that had not reached that directory are lost.";
     }
 
     private void checkDisk() {

@@ -58,7 +58,7 @@ class DiscoveryTest {
         respondWithoutLeader(core);
 
         assertThat(node.status(core).notReady().get(0))
-                .contains("queue recover")
+                .containsSubsequence("keep the remaining volumes", "Deployment", "stop all nodes", "queue recover")
                 .doesNotContain("bootstrap");
     }
 

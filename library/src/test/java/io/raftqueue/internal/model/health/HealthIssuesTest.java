@@ -257,6 +257,9 @@ class HealthIssuesTest {
                 .singleElement()
                 .asString()
                 .contains("and b, c are unreachable. Start them again: 2 of the 3 voters must be up")
-                .contains("If a majority of the directories is lost, stop all nodes, run \"queue recover DIR\"");
+                .containsSubsequence(
+                        "If a majority of the directories is lost, keep the remaining volumes",
+                        "Deployment",
+                        "stop all nodes, run \"queue recover DIR\"");
     }
 }
