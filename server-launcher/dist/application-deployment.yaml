@@ -1,6 +1,8 @@
 # A Spring Boot application whose instances form the cluster, for Kubernetes 1.30 or later with cert-manager. Set your image below.
 # It needs the RaftQueue starter, spring-boot-starter-actuator, and a web server on port 8080.
 #
+# A lost majority means lost data here, because a volume is deleted with its pod. Prefer application-statefulset.yaml.
+#
 # The pods only join a cluster. To create it, run one more pod until the others are ready:
 #
 #   kubectl apply -f application-deployment.yaml
@@ -11,8 +13,8 @@
 #
 # To upgrade, run "kubectl set image deployment/app app=IMAGE".
 #
-# A volume is deleted with its pod, so keep at least three pods running, and never delete several at once. For messages that must outlast
-# all pods, use a StatefulSet, or the servers of statefulset.yaml.
+# Keep at least three pods running, and never delete several at once. While there is no leader, delete no pod and do not scale down
+# before you have kept the volumes: see "A Deployment" in the manual's scaling.md.
 apiVersion: cert-manager.io/v1
 kind: Issuer
 metadata:
@@ -91,6 +93,8 @@ metadata:
 spec:
   # A cluster has at most 16 members, including the pods that are starting or stopping.
   replicas: 3
+  # Stops the old pods this far apart. If one is killed, its vote is replaced before the next one stops.
+  minReadySeconds: 15
   # An old pod stops only after a new one is ready to take its vote.
   strategy:
     rollingUpdate: {maxSurge: 1, maxUnavailable: 0}
@@ -110,6 +114,15 @@ spec:
           matchLabelKeys: [pod-template-hash]
           labelSelector:
             matchLabels: {app: app}
+        # Any constraint turns off the scheduler's default spread over zones. This one is a preference, like that for a free machine, so
+        # keep a spare machine in each zone. To require the spread, set DoNotSchedule; every machine then needs a zone label.
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          nodeTaintsPolicy: Honor
+          matchLabelKeys: [pod-template-hash]
+          labelSelector:
+            matchLabels: {app: app}
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -120,8 +133,8 @@ spec:
                   matchLabels: {app: app}
       enableServiceLinks: false
       automountServiceAccountToken: false
-      # 5 s for preStop, 28 s for the drain and the handover of the vote, and the rest for the application's own shutdown.
-      terminationGracePeriodSeconds: 60
+      # 45 s for preStop, 28 s for the drain and the handover of the vote, and the rest for the application's own shutdown.
+      terminationGracePeriodSeconds: 100
       securityContext:
         runAsNonRoot: true
         runAsUser: 10001
@@ -172,9 +185,10 @@ spec:
             successThreshold: 2
             failureThreshold: 2
           lifecycle:
-            # Waits until the service stops routing users to this pod.
+            # An evicted pod keeps voting while its successor starts. Its vote may be the deciding one, because the disruption budget
+            # counts the pod of a failed machine as ready for up to 50 s. If your pods need longer, raise this and the grace period.
             preStop:
-              sleep: {seconds: 5}
+              sleep: {seconds: 45}
           resources:
             requests: {cpu: 500m, memory: 1Gi}
             limits: {memory: 1Gi}

@@ -4,16 +4,19 @@
 #   kubectl set image statefulset/raftqueue node=IMAGE
 #   sh rollout.sh [--namespace=NAME]
 #
+# For application-statefulset.yaml, set STATEFULSET=app. It names the StatefulSet, its disruption budget and the label "app" of its pods.
+#
 # Pods are evicted, not deleted, so the API server refuses to stop a ready pod while another is not ready.
 # It is safe to interrupt this script and to run it again.
 set -eu
+name=${STATEFULSET:-raftqueue}
 
 # Without the budget, every eviction would be granted at once.
-namespace=$(kubectl "$@" get poddisruptionbudget raftqueue -o 'jsonpath={.metadata.namespace}')
+namespace=$(kubectl "$@" get poddisruptionbudget "$name" -o 'jsonpath={.metadata.namespace}')
 
 reported=
 while :; do
-  state=$(kubectl "$@" get statefulset raftqueue \
+  state=$(kubectl "$@" get statefulset "$name" \
     -o 'jsonpath={.metadata.generation} {.spec.replicas} {.status.observedGeneration} {.status.updateRevision}')
   read -r generation replicas observed revision <<END
 $state
@@ -23,7 +26,7 @@ END
     continue
   fi
 
-  pods=$(kubectl "$@" get pods -l app=raftqueue,controller-revision-hash -o 'jsonpath={range .items[*]}{.metadata.name} {.metadata.uid} {.metadata.labels.controller-revision-hash} {.status.conditions[?(@.type=="Ready")].status}{"\n"}{end}')
+  pods=$(kubectl "$@" get pods -l "app=$name,controller-revision-hash" -o 'jsonpath={range .items[*]}{.metadata.name} {.metadata.uid} {.metadata.labels.controller-revision-hash} {.status.conditions[?(@.type=="Ready")].status}{"\n"}{end}')
   updated=0
   report=
   while read -r pod uid hash ready; do

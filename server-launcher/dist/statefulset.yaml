@@ -123,6 +123,13 @@ spec:
             - topologyKey: kubernetes.io/hostname
               labelSelector:
                 matchLabels: {app: raftqueue}
+      # Each pod prefers a zone of its own. To require one, set DoNotSchedule and "minDomains: 3".
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: {app: raftqueue}
       # Otherwise Kubernetes adds variables such as RAFTQUEUE_PORT, which look like flags.
       enableServiceLinks: false
       automountServiceAccountToken: false

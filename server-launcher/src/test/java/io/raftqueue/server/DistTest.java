@@ -115,10 +115,11 @@ class DistTest {
                 .containsExactlyElementsOf(names);
     }
 
-    @Test
-    void applicationReferencesAreConsistent() throws Exception {
-        var file = KubernetesFile.read("application-deployment.yaml");
-        JsonNode template = file.object("Deployment", "app").at("/spec/template");
+    @ParameterizedTest
+    @CsvSource({"application-deployment.yaml, Deployment", "application-statefulset.yaml, StatefulSet"})
+    void applicationReferencesAreConsistent(String name, String kind) throws Exception {
+        var file = KubernetesFile.read(name);
+        JsonNode template = file.object(kind, "app").at("/spec/template");
         JsonNode labels = template.at("/metadata/labels");
         JsonNode nodes = file.object("Service", "app-nodes").path("spec");
         assertThat(nodes.path("clusterIP").asText()).isEqualTo("None");
@@ -137,13 +138,27 @@ class DistTest {
                 .isEqualTo("/actuator/health/readiness");
     }
 
-    /** A server needs up to 25 s, and an application with an outbox 28 s. A pod first spends 5 s in preStop. */
+    /** A pod's DNS name consists of its own name and that of the StatefulSet's service. */
+    @Test
+    void anApplicationsMembersAreItsFirstPods() throws Exception {
+        JsonNode set = KubernetesFile.read("application-statefulset.yaml")
+                .object("StatefulSet", "app")
+                .path("spec");
+        assertThat(set.path("serviceName").asText()).isEqualTo("app-nodes");
+        assertThat(set.at("/template/spec/containers/0/env"))
+                .filteredOn(variable -> variable.path("name").asText().equals("RAFTQUEUE_MEMBERS"))
+                .map(variable -> variable.path("value").asText())
+                .containsExactly("app-0=app-0.app-nodes:3001,app-1=app-1.app-nodes:3001,app-2=app-2.app-nodes:3001");
+    }
+
+    /** A server needs up to 25 s, and an application with an outbox 28 s. A pod first spends 5 s in preStop, or 45 s in a Deployment. */
     @ParameterizedTest
     @CsvSource({
         "raftqueue.service, TimeoutStopSec, 25",
         "compose.yaml, stop_grace_period, 25",
         "statefulset.yaml, terminationGracePeriodSeconds, 30",
-        "application-deployment.yaml, terminationGracePeriodSeconds, 33"
+        "application-statefulset.yaml, terminationGracePeriodSeconds, 33",
+        "application-deployment.yaml, terminationGracePeriodSeconds, 73"
     })
     void gracePeriodsCoverTheHandoverOfAVote(String name, String key, int neededSeconds) throws Exception {
         Matcher seconds = Pattern.compile(key + "[=: ]+(\\d+)").matcher(file(name));
@@ -182,9 +197,14 @@ class DistTest {
         assertThat(published).hasSize(3).doesNotHaveDuplicates().allMatch(port -> port.startsWith("127.0.0.1:"));
     }
 
-    @Test
-    void renewalKeepsTheKeyOfTheCa() throws Exception {
-        JsonNode ca = KubernetesFile.read("statefulset.yaml").object("Certificate", "raftqueue-ca");
+    @ParameterizedTest
+    @CsvSource({
+        "statefulset.yaml, raftqueue-ca",
+        "application-statefulset.yaml, app-ca",
+        "application-deployment.yaml, app-ca"
+    })
+    void renewalKeepsTheKeyOfTheCa(String name, String certificate) throws Exception {
+        JsonNode ca = KubernetesFile.read(name).object("Certificate", certificate);
         assertThat(ca.at("/spec/privateKey/rotationPolicy").asText()).isEqualTo("Never");
     }
 

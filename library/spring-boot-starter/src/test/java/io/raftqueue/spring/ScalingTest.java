@@ -53,6 +53,7 @@ class ScalingTest extends StarterFixture {
                 .text()
                 .replace("${HOSTNAME}", "app-" + instance)
                 .replace("${POD_IP}", "127.0.0.1" + instance)
+                .replace("bind-address=:", "bind-address=127.0.0.1" + instance + ":")
                 .replaceAll("app-(\\d)\\.app-nodes", "127.0.0.1$1")
                 .replace("app-nodes", "127.0.0.10")
                 .replace(":3001", ":" + port)

@@ -92,7 +92,8 @@ final class ControlPlane implements AutoCloseable {
                 "--kubeconfig=config",
                 "--leader-elect=false",
                 "--secure-port=0",
-                "--controllers=statefulset,deployment,replicaset,ephemeral-volume,disruption,persistentvolume-binder",
+                "--controllers=statefulset,deployment,replicaset,ephemeral-volume,disruption,persistentvolume-binder"
+                        + ",garbagecollector,pvc-protection",
                 "--pvclaimbinder-sync-period=1s");
         spawn("kube-scheduler", "--kubeconfig=config", "--leader-elect=false", "--secure-port=0");
     }
