@@ -2,23 +2,25 @@ package io.raftqueue.internal.engine.consensus;
 
 import io.raftqueue.internal.engine.consensus.RaftMessage.ReadRequest;
 import io.raftqueue.internal.engine.consensus.RaftMessage.ReadResponse;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 
 /**
  * The pending reads of this server's callers. A leader serves them itself. Any other server sends the leader one
- * request for all reads in a batch of inputs, and retries until a leader responds.
+ * request for all reads in a batch of inputs, and repeats it until a leader responds. A response also serves the reads of all
+ * earlier requests, so a repetition never invalidates a response that is merely slow.
  */
 final class Reads {
-    private record ReadBatch(List<Long> ids, long sentAt) {}
+    private record ReadBatch(long request, List<Long> ids) {}
 
     private final Server server;
     private List<Long> unsent = new ArrayList<>();
-    private final Map<Long, ReadBatch> inFlight = new LinkedHashMap<>();
+    private final ArrayDeque<ReadBatch> inFlight = new ArrayDeque<>();
     /** Starts at a random value, so that responses to requests from before a restart do not match. */
     private long nextRequest;
+
+    private long sentAt;
 
     Reads(Server server) {
         this.server = server;
@@ -31,15 +33,15 @@ final class Reads {
 
     void cancel(long id) {
         unsent.remove(Long.valueOf(id));
-        inFlight.values().forEach(a -> a.ids().remove(Long.valueOf(id)));
-        inFlight.values().removeIf(a -> a.ids().isEmpty());
+        inFlight.forEach(a -> a.ids().remove(Long.valueOf(id)));
+        inFlight.removeIf(a -> a.ids().isEmpty());
         if (server.leadership != null) {
             server.leadership.reads.cancelLocal(id);
         }
     }
 
     void leaderChanged() {
-        inFlight.values().forEach(a -> unsent.addAll(a.ids()));
+        inFlight.forEach(a -> unsent.addAll(a.ids()));
         inFlight.clear();
     }
 
@@ -60,25 +62,20 @@ final class Reads {
             return;
         }
         long resendAfter = 2 * server.options.heartbeatInterval().toNanos();
-        inFlight.values().removeIf(a -> {
-            boolean timedOut = server.now - a.sentAt() >= resendAfter;
-            if (timedOut) {
-                unsent.addAll(a.ids());
-            }
-            return timedOut;
-        });
         if (!unsent.isEmpty()) {
-            long request = nextRequest++;
-            inFlight.put(request, new ReadBatch(unsent, server.now));
+            inFlight.add(new ReadBatch(nextRequest, unsent));
             unsent = new ArrayList<>();
-            server.send(server.leader, new ReadRequest(server.term(), request));
+        } else if (inFlight.isEmpty() || server.now - sentAt < resendAfter) {
+            return;
         }
+        sentAt = server.now;
+        server.send(server.leader, new ReadRequest(server.term(), nextRequest++));
     }
 
     void onResponse(ReadResponse r) {
-        ReadBatch a = inFlight.remove(r.readId());
-        if (a != null) {
-            for (long id : a.ids()) {
+        boolean sent = nextRequest - r.readId() > 0;
+        while (sent && !inFlight.isEmpty() && r.readId() - inFlight.element().request() >= 0) {
+            for (long id : inFlight.remove().ids()) {
                 server.listener.readReady(id, r.index());
             }
         }
