@@ -426,6 +426,14 @@ public final class Consensus {
         return server.leadership == null ? List.of() : server.leadership.status(now);
     }
 
+    /**
+     * Returns how long ago a member, or the leader itself, last showed that it stores entries: it had a further durable one, or
+     * all of them. One with a full or hanging disk may respond without doing so. Counts from the election at the earliest. Leader only.
+     */
+    public long nanosSinceStored(UUID member, long now) {
+        return Objects.requireNonNull(server.leadership).nanosSinceStored(member, now);
+    }
+
     public ConsensusOptions options() {
         return server.options;
     }

@@ -44,6 +44,9 @@ final class FollowerProgress {
     boolean hasResponded;
     /** When the follower's last message arrived; initially the start of the term. */
     long lastContactAt;
+    /** When it last reported a further durable entry, or the whole log; initially the start of the term. */
+    long storedAt;
+
     /** Whether the connection was lost, at {@link #disconnectedAt}, with no message since. */
     private boolean disconnected;
 
@@ -63,6 +66,7 @@ final class FollowerProgress {
         this.next = next;
         this.lastContactAt = now;
         this.lastProgressAt = now;
+        this.storedAt = now;
     }
 
     void recordContact(long now) {

@@ -34,9 +34,16 @@ final class Leadership {
     private long transferDeadline;
     private long timeoutNowSentAt;
 
+    /** This server's durable index at {@link #storedAt}. */
+    private long durable;
+
+    /** Like {@link FollowerProgress#storedAt}, for this server. */
+    private long storedAt;
+
     Leadership(Server server) {
         this.server = server;
         this.term = server.term();
+        this.storedAt = server.now;
         this.reads = new LeaderReads(server, this);
         this.replication = new Replication(server, this);
         this.proposals = new Proposals(server, term);
@@ -177,6 +184,11 @@ final class Leadership {
     }
 
     void tick() {
+        long stored = server.storage.durableIndex();
+        if (stored > durable || stored >= server.storage.lastIndex()) {
+            durable = stored;
+            storedAt = server.now;
+        }
         if (hasLostQuorum()) {
             server.stepDown();
         }
@@ -379,6 +391,12 @@ final class Leadership {
         boolean notified = f.match >= f.removedBy && f.commitSent >= f.removedBy;
         return notified
                 || server.now - f.lastContactAt > server.options.quorumTimeout().toNanos();
+    }
+
+    /** See {@link Consensus#nanosSinceStored}. */
+    long nanosSinceStored(UUID member, long now) {
+        FollowerProgress f = followers.get(member);
+        return now - (f == null ? storedAt : f.storedAt);
     }
 
     @Nullable

@@ -82,6 +82,9 @@ final class Replication {
             return;
         }
         long upTo = Math.min(verified, last);
+        if (durable > f.match || durable >= last) {
+            f.storedAt = server.now;
+        }
         f.recordAck(upTo, Math.min(durable, last), isAppendResponse, server.now);
         if (f.state == State.SNAPSHOT && server.storage.termAt(upTo) != -1 && upTo + 1 >= server.storage.firstIndex()) {
             f.becomeProbe(upTo + 1);

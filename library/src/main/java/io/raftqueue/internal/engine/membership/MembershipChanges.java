@@ -22,6 +22,7 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.ObjLongConsumer;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -448,6 +449,13 @@ final class MembershipChanges {
                                     + " may have the only intact copy of some messages, because every other voter has damaged files or is"
                                     + " unreachable: wait until one of them is up and repaired, or force the removal and risk losing those messages");
         }
+        String stalled = task.request.force() ? "" : stalledVotersNeededWithout(target, now);
+        if (!stalled.isEmpty()) { // a snapshot or a repair may end that soon
+            return now - task.deadline < 0
+                    ? null
+                    : conflict("without " + target.id() + ", the majority would need " + stalled
+                            + ", where no entries are being stored: free disk space there, or let it catch up first");
+        }
         if (target.incarnation().equals(self.incarnation())) {
             reachability.transferLeadership(
                     any -> true, now); // the request is sent again to the next leader, which removes this one
@@ -457,6 +465,19 @@ final class MembershipChanges {
             removedAt.put(target.incarnation(), now);
         }
         return change(task, current().without(target.incarnation()), task.request.force(), now);
+    }
+
+    /** Names the voters that respond but store nothing, if the others would be no majority after this removal. */
+    private String stalledVotersNeededWithout(Member target, long now) {
+        Configuration next = current().without(target.incarnation());
+        Map<Boolean, List<String>> byStoring = next.voters().stream()
+                .filter(voter -> isReachable(voter, now))
+                .collect(Collectors.partitioningBy(
+                        voter -> consensus.nanosSinceStored(voter.incarnation(), now) < VoterPolicy.UNRESPONSIVE_NANOS,
+                        Collectors.mapping(Member::id, Collectors.toList())));
+        boolean needed =
+                target.voter() && byStoring.getOrDefault(true, List.of()).size() < next.majority();
+        return needed ? String.join(", ", byStoring.getOrDefault(false, List.of())) : "";
     }
 
     private boolean isOnlyIntactVoter(Member target, long now) {

@@ -32,8 +32,6 @@ import org.slf4j.LoggerFactory;
  */
 final class VoterChanges {
     private static final Logger LOG = LoggerFactory.getLogger(VoterChanges.class);
-    private static final long UNRESPONSIVE_NANOS = TimeUnit.SECONDS.toNanos(3);
-    private static final long SILENT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     /** A transfer of leadership holds back all writes for up to one election timeout, so attempts are this many apart. */
     private static final int TRANSFER_PAUSE_TIMEOUTS = 3;
@@ -175,16 +173,21 @@ final class VoterChanges {
         for (Member member : members.members()) {
             UUID id = member.incarnation();
             Tracked known = track(id, now);
+            long silence = now - known.respondedAt;
+            // A learner stores nothing while it receives a snapshot, and nothing depends on it.
+            long absence = member.voter() ? consensus.nanosSinceStored(id, now) : silence;
             var node = new Node(
                     member.id(),
                     member.voter(),
                     id.equals(self.incarnation()),
                     voters.isListed(member),
-                    contact(member, known, now),
+                    contact(member, absence, now),
+                    absence,
+                    silence < VoterPolicy.UNRESPONSIVE_NANOS,
                     voters.reports.isClosing(id),
-                    now - known.caughtUpUntil < 0 && now - known.respondedAt <= electionTimeoutNanos,
+                    now - known.caughtUpUntil < 0 && silence <= electionTimeoutNanos,
                     voters.reports.optionOf(id));
-            known.silent = node.isSilent();
+            known.silent = node.contact() == Contact.CLOSED || silence >= VoterPolicy.SILENT_NANOS;
             if (!node.isCandidate()) {
                 known.candidateSince = now;
             }
@@ -196,18 +199,16 @@ final class VoterChanges {
         return nodes;
     }
 
-    private Contact contact(Member member, Tracked known, long now) {
+    private Contact contact(Member member, long absentNanos, long now) {
         UUID id = member.incarnation();
-        if (id.equals(self.incarnation())) {
-            return Contact.LIVE;
-        } else if (!health.isUp(id, now) && voters.reports.isClosing(id) && !voters.isListed(member)) {
+        if (!health.isUp(id, now) && voters.reports.isClosing(id) && !voters.isListed(member)) {
             return Contact.CLOSED;
-        } else if (now - known.respondedAt >= SILENT_NANOS) {
+        } else if (absentNanos >= VoterPolicy.SILENT_NANOS) {
             return Contact.SILENT;
-        } else if (now - known.respondedAt >= UNRESPONSIVE_NANOS) {
+        } else if (absentNanos >= VoterPolicy.UNRESPONSIVE_NANOS) {
             return Contact.UNRESPONSIVE;
         }
-        return reachability.isReachable(member, now) ? Contact.LIVE : Contact.DOWN;
+        return id.equals(self.incarnation()) || reachability.isReachable(member, now) ? Contact.LIVE : Contact.DOWN;
     }
 
     private void checkTarget(Member member, Tracked known) {
@@ -237,7 +238,9 @@ final class VoterChanges {
     private boolean carryOut(Step step, long now) {
         Configuration members = configuration();
         Member member = member(step.id());
-        if (step.action() == Action.TRANSFER_LEADERSHIP) {
+        if (step.action() == Action.WAIT) {
+            return false;
+        } else if (step.action() == Action.TRANSFER_LEADERSHIP) {
             Long last = transferredAt;
             if (last == null || now - last >= TRANSFER_PAUSE_TIMEOUTS * electionTimeoutNanos) {
                 transferredAt = now;
@@ -264,12 +267,12 @@ final class VoterChanges {
 
     /**
      * Whether a candidate may still have to replace a voter. One whose machine has just failed counts as live, so each must
-     * have responded since the candidate caught up.
+     * have been live since the candidate caught up.
      */
     private boolean mayBeNeeded(Node candidate, List<Node> nodes, long now) {
         long since = track(candidate, now).candidateSince;
         return nodes.stream()
-                .filter(node -> node.voter() && (!node.isLive() || track(node, now).respondedAt - since <= 0))
+                .filter(node -> node.voter() && (!node.isLive() || node.absentNanos() >= now - since))
                 .anyMatch(voter -> VoterPolicy.wouldReplace(voters.target(), nodes, voter));
     }
 

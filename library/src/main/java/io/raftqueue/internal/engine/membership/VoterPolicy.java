@@ -3,6 +3,7 @@ package io.raftqueue.internal.engine.membership;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -14,16 +15,22 @@ import java.util.stream.Stream;
 final class VoterPolicy {
     static final int MAX_VOTERS = 7;
 
-    /** What the leader has heard from a member. */
+    /** How long an unlisted voter may be absent. */
+    static final long UNRESPONSIVE_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+    /** How long any member may be absent. */
+    static final long SILENT_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    /** What the leader has heard from a member. A voter, the leader included, is absent unless it responds and stores entries. */
     enum Contact {
         LIVE,
         /** It does not respond, but may be restarting. */
         DOWN,
-        /** It has not responded for 3 s. */
+        /** It has been absent for 3 s. */
         UNRESPONSIVE,
         /** It is unlisted, announced its shutdown, and is gone. */
         CLOSED,
-        /** It has not responded for a minute. */
+        /** It has been absent for a minute. */
         SILENT
     }
 
@@ -34,13 +41,21 @@ final class VoterPolicy {
         UNKNOWN
     }
 
-    /** The state of one member. {@code caughtUp} says that a learner could be promoted. */
+    /**
+     * The state of one member.
+     *
+     * @param absentNanos the time since its last sign of life
+     * @param responds whether it has responded in the last 3 s, even if it is absent
+     * @param caughtUp whether a learner could be promoted
+     */
     record Node(
             String id,
             boolean voter,
             boolean leader,
             boolean listed,
             Contact contact,
+            long absentNanos,
+            boolean responds,
             boolean closing,
             boolean caughtUp,
             Option option) {
@@ -70,14 +85,21 @@ final class VoterPolicy {
             return isSilent() || (yields() && contact == Contact.UNRESPONSIVE);
         }
 
+        /** Returns for how long this voter has been {@linkplain #isLost lost}. */
+        private long lostNanos() {
+            return absentNanos - (contact == Contact.CLOSED ? 0 : yields() ? UNRESPONSIVE_NANOS : SILENT_NANOS);
+        }
+
         private Node asSilent() {
-            return new Node(id, voter, leader, listed, Contact.SILENT, closing, caughtUp, option);
+            return new Node(
+                    id, voter, leader, listed, Contact.SILENT, Long.MAX_VALUE, false, closing, caughtUp, option);
         }
 
         private String describeSilence() {
             return contact == Contact.CLOSED
                     ? "it has closed"
-                    : "it has not responded for " + (isSilent() ? "a minute" : "3 s");
+                    : (responds ? "it has stored nothing for " : "it has not responded for ")
+                            + (isSilent() ? "a minute" : "3 s");
         }
     }
 
@@ -86,7 +108,9 @@ final class VoterPolicy {
         DEMOTE,
         REMOVE,
         /** Makes the member the leader, so that it can demote the present one. */
-        TRANSFER_LEADERSHIP
+        TRANSFER_LEADERSHIP,
+        /** Changes nothing yet: the member is lost, but the other voters have not shown that they can do without it. */
+        WAIT
     }
 
     /** One change, with a reason that can follow "because". */
@@ -175,8 +199,16 @@ final class VoterPolicy {
                 .map(node -> new Step(Action.PROMOTE, node.id(), reason));
     }
 
+    /**
+     * A voter that has failed only just now still counts as live. If the remaining majority needed it, the demotion could never
+     * commit, and the return of the lost voter would no longer help. So that majority must have been live since the loss.
+     */
     private Optional<Step> demoteLost() {
-        return demotable(Node::isLost).map(node -> new Step(Action.DEMOTE, node.id(), node.describeSilence()));
+        return demotable(Node::isLost, this::keepsListedMajority)
+                .flatMap(lost ->
+                        isMajority(without(lost), other -> other.isLive() && other.absentNanos() < lost.lostNanos())
+                                ? demote(lost, lost.describeSilence())
+                                : Optional.of(new Step(Action.WAIT, lost.id(), lost.describeSilence())));
     }
 
     private Optional<Step> demoteClosing() {
@@ -184,18 +216,24 @@ final class VoterPolicy {
     }
 
     private Optional<Step> demote(Predicate<Node> eligible, String reason) {
-        return demotable(eligible)
-                .flatMap(node -> node.leader()
-                        ? successor().map(next -> new Step(Action.TRANSFER_LEADERSHIP, next.id(), reason))
-                        : Optional.of(new Step(Action.DEMOTE, node.id(), reason)));
+        return demotable(eligible, this::isSafe).flatMap(voter -> demote(voter, reason));
+    }
+
+    private Optional<Step> demote(Node voter, String reason) {
+        return voter.leader()
+                ? successor().map(next -> new Step(Action.TRANSFER_LEADERSHIP, next.id(), reason))
+                : Optional.of(new Step(Action.DEMOTE, voter.id(), reason));
+    }
+
+    private List<Node> without(Node voter) {
+        return voters.stream().filter(other -> !other.equals(voter)).toList();
     }
 
     /** Prefers followers, which spares an election, and then unlisted voters, which may never return. */
-    private Optional<Node> demotable(Predicate<Node> eligible) {
+    private Optional<Node> demotable(Predicate<Node> eligible, Predicate<List<Node>> isAllowed) {
         return voters.stream()
                 .filter(eligible)
-                .filter(node ->
-                        isSafe(voters.stream().filter(v -> !v.equals(node)).toList()))
+                .filter(node -> isAllowed.test(without(node)))
                 .min(Comparator.comparing(Node::leader).thenComparing(Node::listed));
     }
 
@@ -207,12 +245,16 @@ final class VoterPolicy {
                         .thenComparing(Node::closing));
     }
 
-    /**
-     * Whether a majority of these voters is live, and the listed members keep their majority. That also holds between the
-     * two steps of a swap, because all instances may stop at any time, and only the listed ones are certain to return.
-     */
     private boolean isSafe(List<Node> next) {
-        return isMajority(next, Node::isLive) && (isMajority(next, Node::listed) || !isMajority(voters, Node::listed));
+        return isMajority(next, Node::isLive) && keepsListedMajority(next);
+    }
+
+    /**
+     * The listed members keep their majority even between the two steps of a swap, because all instances may stop at any time,
+     * and only the listed ones are certain to return.
+     */
+    private boolean keepsListedMajority(List<Node> next) {
+        return isMajority(next, Node::listed) || !isMajority(voters, Node::listed);
     }
 
     private static boolean isMajority(List<Node> voters, Predicate<Node> part) {

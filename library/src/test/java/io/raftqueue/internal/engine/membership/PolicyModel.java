@@ -163,11 +163,23 @@ final class PolicyModel {
         Contact contact = connected(present, m)
                 ? Contact.LIVE
                 : m.closing && !m.listed ? Contact.CLOSED : m.silent ? Contact.SILENT : Contact.DOWN;
-        return new Node(id, voters.contains(id), m == present, m.listed, contact, m.closing, true, Option.SET);
+        long absentNanos = contact == Contact.LIVE ? 0 : m.silent ? 2 * VoterPolicy.SILENT_NANOS : 1;
+        return new Node(
+                id,
+                voters.contains(id),
+                m == present,
+                m.listed,
+                contact,
+                absentNanos,
+                absentNanos == 0,
+                m.closing,
+                true,
+                Option.SET);
     }
 
     private void apply(Machine present, Step step) {
         switch (step.action()) {
+            case WAIT -> throw new AssertionError("every live member of the model has just responded: " + step);
             case REMOVE -> members.remove(step.id());
             case TRANSFER_LEADERSHIP -> lead(machines.get(step.id()));
             case PROMOTE, DEMOTE -> {

@@ -30,9 +30,22 @@ class VoterPolicyTest {
                 leader,
                 id.compareTo("c") <= 0,
                 contact,
+                absentNanos(text, contact),
+                contact == Contact.LIVE || text.contains("full"),
                 text.contains("clos"),
                 !text.contains("behind"),
                 text.contains("old") ? Option.UNSET : text.contains("unknown") ? Option.UNKNOWN : Option.SET);
+    }
+
+    /** The lost members have been lost for a second, and a "quiet" one has shown no sign of life since. */
+    private static long absentNanos(String text, Contact contact) {
+        long second = 1_000_000_000L;
+        return switch (contact) {
+            case LIVE -> text.contains("quiet") ? 2 * second : 0;
+            case DOWN, CLOSED -> second;
+            case UNRESPONSIVE -> VoterPolicy.UNRESPONSIVE_NANOS + second;
+            case SILENT -> VoterPolicy.SILENT_NANOS + second;
+        };
     }
 
     @ParameterizedTest(name = "{0}: {1}")
@@ -47,11 +60,19 @@ class VoterPolicyTest {
             A B C:silent u                | DEMOTE c: it has not responded for a minute
             U V W:down x                  | nothing
             U V W:3s x                    | DEMOTE w: it has not responded for 3 s
+            U V W:3s:full x               | DEMOTE w: it has stored nothing for 3 s
+            A B C:silent:full u           | DEMOTE c: it has stored nothing for a minute
+            U:3s:full V W x               | TRANSFER_LEADERSHIP v: it has stored nothing for 3 s
+            U V:quiet W:3s x              | WAIT w: it has not responded for 3 s
+            U:quiet V W:closed x          | WAIT w: it has closed
+            A B:quiet C:silent u          | WAIT c: it has not responded for a minute
+            U V:quiet W:3s X              | DEMOTE w: it has not responded for 3 s
+            U:3s:full V W:3s x            | WAIT w: it has not responded for 3 s
             U V W:3s x:behind             | nothing
             U V W:3s:old x                | nothing
             U V W:3s:unknown x            | nothing
             A B U:3s:unknown c            | nothing
-            U V:3s W:3s x                 | nothing
+            U V:3s W:3s x                 | WAIT v: it has not responded for 3 s
             U V W x:3s                    | nothing
             A B C:3s u                    | nothing
             U V W:closed x                | DEMOTE w: it has closed
