@@ -434,6 +434,11 @@ public final class Consensus {
         return Objects.requireNonNull(server.leadership).nanosSinceStored(member, now);
     }
 
+    /** Whether a member has shown this leader at all that it stores entries. True for the leader itself. Leader only. */
+    public boolean hasStoredInTerm(UUID member) {
+        return Objects.requireNonNull(server.leadership).hasStoredInTerm(member);
+    }
+
     public ConsensusOptions options() {
         return server.options;
     }

@@ -46,6 +46,10 @@ final class FollowerProgress {
     long lastContactAt;
     /** When it last reported a further durable entry, or the whole log; initially the start of the term. */
     long storedAt;
+    /** Whether {@link #storedAt} is the time of such a report. */
+    boolean hasStored;
+    /** Whether entries were sent in this term. Until then, {@link #match} rises only to what the follower had before. */
+    boolean entriesSent;
 
     /** Whether the connection was lost, at {@link #disconnectedAt}, with no message since. */
     private boolean disconnected;
@@ -91,6 +95,7 @@ final class FollowerProgress {
         if (inFlight.isEmpty()) {
             lastProgressAt = now;
         }
+        entriesSent = true;
         inFlight.add(new InFlightBatch(lastIndex, entries, bytes));
         inFlightEntries += entries;
         inFlightBytes += bytes;

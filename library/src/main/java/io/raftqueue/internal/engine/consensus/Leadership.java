@@ -399,6 +399,12 @@ final class Leadership {
         return now - (f == null ? storedAt : f.storedAt);
     }
 
+    /** See {@link Consensus#hasStoredInTerm}. */
+    boolean hasStoredInTerm(UUID member) {
+        FollowerProgress f = followers.get(member);
+        return f == null || f.hasStored;
+    }
+
     @Nullable
     FollowerProgress follower(UUID incarnation) {
         return followers.get(incarnation);

@@ -82,7 +82,8 @@ final class Replication {
             return;
         }
         long upTo = Math.min(verified, last);
-        if (durable > f.match || durable >= last) {
+        if ((f.entriesSent && durable > f.match) || durable >= last) {
+            f.hasStored = true;
             f.storedAt = server.now;
         }
         f.recordAck(upTo, Math.min(durable, last), isAppendResponse, server.now);

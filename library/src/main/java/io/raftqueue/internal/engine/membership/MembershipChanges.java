@@ -473,7 +473,9 @@ final class MembershipChanges {
         Map<Boolean, List<String>> byStoring = next.voters().stream()
                 .filter(voter -> isReachable(voter, now))
                 .collect(Collectors.partitioningBy(
-                        voter -> consensus.nanosSinceStored(voter.incarnation(), now) < VoterPolicy.UNRESPONSIVE_NANOS,
+                        voter -> consensus.hasStoredInTerm(voter.incarnation())
+                                && consensus.nanosSinceStored(voter.incarnation(), now)
+                                        < VoterPolicy.UNRESPONSIVE_NANOS,
                         Collectors.mapping(Member::id, Collectors.toList())));
         boolean needed =
                 target.voter() && byStoring.getOrDefault(true, List.of()).size() < next.majority();

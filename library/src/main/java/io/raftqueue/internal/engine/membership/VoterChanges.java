@@ -207,6 +207,8 @@ final class VoterChanges {
             return Contact.SILENT;
         } else if (absentNanos >= VoterPolicy.UNRESPONSIVE_NANOS) {
             return Contact.UNRESPONSIVE;
+        } else if (member.voter() && !consensus.hasStoredInTerm(id)) {
+            return Contact.DOWN; // its absence counts from the election, but its disk may have been full before
         }
         return id.equals(self.incarnation()) || reachability.isReachable(member, now) ? Contact.LIVE : Contact.DOWN;
     }

@@ -24,7 +24,7 @@ final class VoterPolicy {
     /** What the leader has heard from a member. A voter, the leader included, is absent unless it responds and stores entries. */
     enum Contact {
         LIVE,
-        /** It does not respond, but may be restarting. */
+        /** It does not respond, but may be restarting. Or it is a voter that has stored nothing for this leader yet. */
         DOWN,
         /** It has been absent for 3 s. */
         UNRESPONSIVE,

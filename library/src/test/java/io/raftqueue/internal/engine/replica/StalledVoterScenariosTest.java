@@ -171,6 +171,26 @@ class StalledVoterScenariosTest {
             assertSendsWork();
         }
 
+        /** The listed majority makes the leader demote the closing voter first, which only the full one could commit. */
+        @Test
+        void aNewLeaderDoesNotRelyOnAVoterThatWasFullBeforeItsElection() {
+            start(true);
+            scenario.nodes.kill(second);
+            awaitVoters(65, leader, first, standby);
+            fleet.awaitReady(fleet.add(1));
+            scenario.elect(standby);
+            fill(first);
+            fleet.advance(4);
+            fleet.signal(standby);
+            fleet.advance(1);
+
+            scenario.elect(leader);
+            fleet.advance(5);
+
+            assertThat(fleet.voters()).contains(standby.name);
+            assertSendsWork();
+        }
+
         @Test
         void aNewLeaderReplacesAVoterThatWasFullBeforeItsElection() {
             start(false);
@@ -260,6 +280,16 @@ class StalledVoterScenariosTest {
             assertThat(removal).isNotDone();
             assertRefused(removal, target);
             assertThat(scenario.leader()).isSameAs(leader);
+        }
+
+        @Test
+        void isRefusedByANewLeaderToo() {
+            fill(first);
+            scenario.advance(4);
+
+            scenario.elect(second);
+
+            assertRefused(remove(second, leader, false), leader);
         }
 
         @Test
