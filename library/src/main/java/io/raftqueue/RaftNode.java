@@ -119,7 +119,8 @@ public interface RaftNode extends QueueProvider, AutoCloseable {
      *
      * <p>The future fails with {@link MembershipException}, and nothing is changed, if the member is unknown. Unless
      * {@code force} is true, it also fails if the cluster would lose its quorum, or its only reachable voter without
-     * damaged files. It fails with {@link OutcomeUnknownException} if the leader does not respond before the deadline.
+     * damaged files. If the quorum would need a voter that stores nothing, as with a full disk, it waits for that voter
+     * until the deadline. It fails with {@link OutcomeUnknownException} if the leader does not respond before the deadline.
      */
     CompletableFuture<Void> remove(String id, boolean force, Duration deadline);
 
