@@ -361,13 +361,20 @@ final class LogComponents {
         long logStart = arrived.file().logStart();
         Segment[] old = segments.all();
         segments.replaceAll(fresh);
-        terms.truncateFrom(0);
-        internal.truncateFrom(0);
-        tail.clear(logStart + 1);
-        reader.invalidateCache();
-        writer.resetTo(logStart);
-        for (Segment segment : old) {
-            segment.delete();
+        try {
+            terms.truncateFrom(0);
+            internal.truncateFrom(0);
+            tail.clear(logStart + 1);
+            reader.invalidateCache();
+            writer.resetTo(logStart);
+            for (Segment segment : old) {
+                segment.delete();
+            }
+        } catch (IOException | RuntimeException | Error e) {
+            for (Segment segment : old) { // closing the log no longer finds them
+                segment.close();
+            }
+            throw e;
         }
         snapshots.onNewestIndexed();
         disk.sync();

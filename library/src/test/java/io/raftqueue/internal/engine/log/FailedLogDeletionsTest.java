@@ -45,6 +45,7 @@ class FailedLogDeletionsTest {
         }
         receiver.close();
         follower.close();
+        assertThat(disk.open()).as("open files").isZero();
     }
 
     /** Starts the follower again, and returns whether it has the leader's snapshot. */
