@@ -328,20 +328,20 @@ final class LogComponents {
             throws IOException {
         SnapshotFile received = arrived.file();
         Segment fresh = preallocation.take(0);
-        boolean published = false;
         try {
             publishInstalled(received, file, fresh);
-            published = true;
-        } finally {
-            if (!published) {
-                preallocation.release(fresh);
+            beforeDiscardingOld.run();
+            try {
+                replaceAll(arrived, fresh, names);
+            } catch (DiskFullException e) {
+                throw new IOException("the snapshot is installed, but " + e.getMessage(), e); // the old log is gone
             }
-        }
-        beforeDiscardingOld.run();
-        try {
-            replaceAll(arrived, fresh, names);
-        } catch (DiskFullException e) {
-            throw new IOException("the snapshot is installed, but " + e.getMessage(), e); // the old log is gone
+        } catch (DiskFullException notInstalled) {
+            preallocation.release(fresh);
+            throw notInstalled;
+        } catch (IOException | RuntimeException | Error fatal) {
+            fresh.close(); // releasing it may find the disk full, which would hide that the snapshot may be installed
+            throw fatal;
         }
     }
 

@@ -4,9 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.raftqueue.internal.engine.log.disk.DiskDirectory;
+import io.raftqueue.internal.engine.log.disk.DiskFullException;
 import io.raftqueue.internal.engine.log.disk.ReadFaults;
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk.Fault;
+import java.io.IOException;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -21,6 +26,12 @@ class FailedLogDeletionsTest {
     private SimulatedDisk disk;
     private LogQueueModel follower;
     private IncomingSnapshot receiver;
+    private Interceptor interceptor = (operation, file) -> {};
+
+    /** Runs before each call of the directory, and may fail it. The file is empty if the call names none. */
+    private interface Interceptor {
+        void before(String operation, String file) throws IOException;
+    }
 
     private static LogQueueModel withBacklog(SimulatedDisk disk, int entries) {
         LogQueueModel model = LogQueueModel.open(disk);
@@ -156,6 +167,47 @@ class FailedLogDeletionsTest {
         LogFixture.reclaim(found.log, 4);
         found.checkBodies("restarted");
         assertThat(restarted.list("carried-", ".seg")).hasSize(1);
+    }
+
+    /** A segment above the usual size is deleted when it is not needed, and on some file systems even that needs space. */
+    @Test
+    void aDiskThatStaysFullAfterTheSnapshotIsRenamedKeepsTheReceivedFiles() {
+        disk = new SimulatedDisk();
+        try (var withLargerSegments = LogQueueModel.open(disk, LogFixture.SMALL.withSegmentBytes(8192))) {
+            withLargerSegments.sendEntries(12, 1, 2, 200);
+        }
+        disk = disk.killed();
+        receiveThroughInterceptor(leader);
+        interceptor = (operation, file) -> {
+            if (hasRenamedSnapshot() && (operation.equals("sync") || file.startsWith("log-"))) {
+                throw new DiskFullException("No space left on device");
+            }
+        };
+
+        Throwable failure = catchThrowable(receiver::install);
+        shutDown();
+
+        assertThat(assertOldOrNewBacklog("full")).isTrue();
+        assertThat(failure).isInstanceOf(LogFailedException.class);
+    }
+
+    private void receiveThroughInterceptor(LogQueueModel sender) {
+        follower = LogQueueModel.open((DiskDirectory) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {DiskDirectory.class}, (proxy, method, arguments) -> {
+                    interceptor.before(
+                            method.getName(), arguments != null && arguments[0] instanceof String file ? file : "");
+                    try {
+                        return method.invoke(disk, arguments);
+                    } catch (InvocationTargetException e) {
+                        throw e.getCause();
+                    }
+                }));
+        receiver = follower.log.receiveSnapshot();
+        LogFixture.transfer(sender.log, receiver, 1 << 20);
+    }
+
+    private boolean hasRenamedSnapshot() {
+        return disk.list().contains(SnapshotFile.fileName(leader.applied));
     }
 
     private void atRead(int number, Runnable action) {
