@@ -83,17 +83,26 @@ final class FailureGate {
         if (closed) {
             return new LogFailedException("the log in " + path + " was closed while " + operation, failure);
         }
-        LogException described = failure instanceof CorruptLogException damaged
+        Throwable reported = failure; // if no memory is left to describe it, the log must fail all the same
+        try {
+            LogException described = describe(operation, failure);
+            reported = described;
+            return described;
+        } finally {
+            if (!nonFatal) {
+                record(failure, reported);
+            }
+        }
+    }
+
+    private LogException describe(String operation, Throwable failure) {
+        return failure instanceof CorruptLogException damaged
                 ? damaged
                 : new LogFailedException(
                         operation + " in " + path + " failed: " + failure
                                 + ". Unacknowledged writes may be lost, and the log accepts no more writes."
                                 + " Check the disk, then restart the node",
                         failure);
-        if (!nonFatal) {
-            record(failure, described);
-        }
-        return described;
     }
 
     /** Records an unchecked failure that has interrupted a change, and reports it unwrapped: memory may have run out. */

@@ -210,6 +210,33 @@ class FailedLogDeletionsTest {
         return disk.list().contains(SnapshotFile.fileName(leader.applied));
     }
 
+    @Test
+    void anErrorFailsTheLogEvenIfNoMemoryIsLeftToDescribeIt() {
+        disk = new SimulatedDisk();
+        receiveThroughInterceptor(leader);
+        interceptor = (operation, file) -> {
+            if (hasRenamedSnapshot() && operation.equals("sync")) {
+                interceptor = (later, any) -> {};
+                throw new IndescribableException();
+            }
+        };
+
+        assertThatThrownBy(receiver::install).isInstanceOf(OutOfMemoryError.class);
+        shutDown();
+
+        assertThat(assertOldOrNewBacklog("no memory")).isTrue();
+    }
+
+    @SuppressWarnings("OverrideThrowableToString") // the message of a failed log is built from it
+    private static final class IndescribableException extends IOException {
+        private static final long serialVersionUID = 1L;
+
+        @Override
+        public String toString() {
+            throw new OutOfMemoryError("Java heap space");
+        }
+    }
+
     private void atRead(int number, Runnable action) {
         int[] reads = new int[1];
         disk.readFaults().observe((operation, file) -> {
