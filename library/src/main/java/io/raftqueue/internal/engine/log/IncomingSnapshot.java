@@ -431,14 +431,14 @@ public final class IncomingSnapshot implements AutoCloseable {
                 writer.close();
                 writer = null;
             }
-            if (parts.gate.isUsable()) {
-                for (String name : written) {
-                    parts.disk.delete(name);
-                }
+            for (String name : written) {
+                parts.disk.delete(name);
             }
-            written.clear();
+        } catch (LogFailedException refused) {
+            // The next start deletes them, unless their snapshot is installed.
         } catch (IOException e) {
             throw parts.gate.fail("removing an unfinished snapshot", e);
         }
+        written.clear();
     }
 }

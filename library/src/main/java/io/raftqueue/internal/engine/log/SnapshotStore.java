@@ -111,9 +111,9 @@ final class SnapshotStore {
             }
         }
         try {
-            if (parts.gate.isUsable()) { // otherwise the next start deletes it
-                parts.disk.delete(SnapshotFile.fileName(index));
-            }
+            parts.disk.delete(SnapshotFile.fileName(index));
+        } catch (LogFailedException refused) {
+            // The log has failed or is closed. The next start deletes it.
         } catch (DiskFullException full) {
             // Windows needs space to mark a file that another program has open. The next start deletes it.
         } catch (IOException e) {

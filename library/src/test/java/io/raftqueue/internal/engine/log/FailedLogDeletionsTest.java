@@ -237,6 +237,30 @@ class FailedLogDeletionsTest {
         }
     }
 
+    /** A node that closes aborts its transfer while its other threads still use the disk. An exception would skip the rest of the close. */
+    @Test
+    void aTransferClosesQuietlyIfTheLogFailsMeanwhile() {
+        var sender = LogQueueModel.open(new SimulatedDisk(), LogFixture.SMALL.withSegmentBytes(8 << 20));
+        sender.sendEntries((int) (CompactedFileWriter.FILE_BYTES >> 20) + 1, 1, 1, 1 << 20);
+        sender.snapshot();
+        disk = new SimulatedDisk();
+        receiveThroughInterceptor(sender);
+        interceptor = (operation, file) -> {
+            if (operation.equals("sync")) { // both files are published, and the installation gives them up
+                throw new DiskFullException("No space left on device");
+            }
+            if (operation.equals("delete")
+                    && file.equals(disk.list("carried-", ".seg").get(0))) {
+                disk.faultIn(1, Fault.IO_ERROR);
+                assertThatThrownBy(() -> follower.log.saveTermAndVote(9, null)).isInstanceOf(LogFailedException.class);
+            }
+        };
+
+        assertThatThrownBy(receiver::install).isInstanceOf(NoSpaceException.class);
+
+        assertThat(disk.list("carried-", ".seg")).hasSize(1);
+    }
+
     private void atRead(int number, Runnable action) {
         int[] reads = new int[1];
         disk.readFaults().observe((operation, file) -> {
