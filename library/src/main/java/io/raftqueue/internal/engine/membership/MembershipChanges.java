@@ -441,20 +441,9 @@ final class MembershipChanges {
             return conflict(target.id()
                     + " is running with the voters option, so it would join again by itself: stop it first");
         }
-        if (!task.request.force() && isOnlyIntactVoter(target, now)) {
-            return isEarly(task, now)
-                    ? null
-                    : conflict(
-                            target.id()
-                                    + " may have the only intact copy of some messages, because every other voter has damaged files or is"
-                                    + " unreachable: wait until one of them is up and repaired, or force the removal and risk losing those messages");
-        }
-        String stalled = task.request.force() ? "" : stalledVotersNeededWithout(target, now);
-        if (!stalled.isEmpty()) { // a snapshot or a repair may end that soon
-            return now - task.deadline < 0
-                    ? null
-                    : conflict("without " + target.id() + ", the majority would need " + stalled
-                            + ", where no entries are being stored: free disk space there, or let it catch up first");
+        String objection = task.request.force() ? null : objectionToRemoving(target, now);
+        if (objection != null) { // a repair or a snapshot may end it soon
+            return now - task.deadline < 0 ? null : conflict(objection);
         }
         if (target.incarnation().equals(self.incarnation())) {
             reachability.transferLeadership(
@@ -465,6 +454,20 @@ final class MembershipChanges {
             removedAt.put(target.incarnation(), now);
         }
         return change(task, current().without(target.incarnation()), task.request.force(), now);
+    }
+
+    private @Nullable String objectionToRemoving(Member target, long now) {
+        if (isOnlyIntactVoter(target, now)) {
+            return target.id()
+                    + " may have the only intact copy of some messages, because every other voter has damaged"
+                    + " files, lags or is unreachable: wait until one of them is up and repaired, or force the removal and"
+                    + " risk losing those messages";
+        }
+        String stalled = stalledVotersNeededWithout(target, now);
+        return stalled.isEmpty()
+                ? null
+                : "without " + target.id() + ", the majority would need " + stalled
+                        + ", where no entries are being stored: free disk space there, or let it catch up first";
     }
 
     /** Names the voters that respond but store nothing, if the others would be no majority after this removal. */
@@ -483,8 +486,13 @@ final class MembershipChanges {
     }
 
     private boolean isOnlyIntactVoter(Member target, long now) {
+        List<Member> lagging = consensus.followers(now).stream()
+                .filter(follower -> follower.match() < consensus.commitIndex())
+                .map(FollowerStatus::member)
+                .toList();
         return current().voters().stream()
                 .filter(voter -> isReachable(voter, now) && !damaged.test(voter))
+                .filter(voter -> voter.equals(target) || !lagging.contains(voter))
                 .toList()
                 .equals(List.of(target));
     }
@@ -493,14 +501,9 @@ final class MembershipChanges {
         return member.incarnation().equals(self.incarnation()) || reachability.isReachable(member, now);
     }
 
-    /** Whether it is too early to reject the task because of members that seem to be down. */
-    private static boolean isEarly(MembershipTask task, long now) {
-        return now - task.since < FIRST_CONTACT_NANOS && now - task.deadline < 0;
-    }
-
     private @Nullable Verdict change(MembershipTask task, Configuration next, boolean force, long now) {
         long before = consensus.configurationIndex();
-        Verdict rejection = change(next, force, isEarly(task, now), now);
+        Verdict rejection = change(next, force, now - task.since < FIRST_CONTACT_NANOS && now - task.deadline < 0, now);
         task.started |= consensus.configurationIndex() != before;
         return rejection;
     }

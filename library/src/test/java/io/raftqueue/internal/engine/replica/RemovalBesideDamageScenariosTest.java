@@ -61,6 +61,18 @@ class RemovalBesideDamageScenariosTest {
         assertRefused(follower);
     }
 
+    /** The two damaged voters could commit the removal, and the lagging one would never get the message. */
+    @Test
+    void anUndamagedVoterThatLagsDoesNotCount() {
+        start(4);
+        SimulatedMember lagging = scenario.followers().get(2);
+        scenario.network = (to, message) -> !(message instanceof BodyResponse) && (to != lagging || !message.isBulk());
+        scenario.sendInTurn(leader, 1, 400, 10);
+        damage(leader, scenario.followers().get(1));
+
+        assertRefused(follower);
+    }
+
     @Test
     void anUndamagedVoterIsRemovedIfAnotherRemains() {
         start(3);
