@@ -81,7 +81,7 @@ public final class BodyRepair {
     }
 
     /**
-     * Stores the bodies that another member has supplied. Once the reserve is released, they may use half of it: the queues cannot drain
+     * Stores the bodies that another member has supplied. They may use the free space beside the reserve, and half of a released reserve: the queues cannot drain
      * without them, so nothing else would free that space.
      *
      * @throws NoSpaceException if they do not fit
@@ -90,7 +90,7 @@ public final class BodyRepair {
         List<MessageRange> unconfirmed =
                 supplied.corrected().stream().map(BodyCopies::rangeOf).toList();
         BodyCopies own = new BodyCollector(parts, Long.MAX_VALUE).collect(unconfirmed);
-        long maxKeptFree = parts.reserve.isPresent() ? Long.MAX_VALUE : parts.reserve.bytes() / 2;
+        long maxKeptFree = parts.reserve.isPresent() ? margin() : parts.reserve.bytes() / 2;
         write(supplied.trusted(wanted, own.corrected()), maxKeptFree);
     }
 

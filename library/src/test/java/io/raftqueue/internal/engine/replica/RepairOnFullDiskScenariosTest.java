@@ -43,6 +43,22 @@ class RepairOnFullDiskScenariosTest {
         }
         awaitSurvey();
 
+        assertDrains();
+    }
+
+    /** Otherwise a node could not repair with more free space than it needs without its reserve. */
+    @Test
+    void theQueueDrainsBesideAnUnusedReserve() throws IOException {
+        start(2048);
+        fillDisk("ballast", 4 << 20);
+        damageRecord();
+        awaitSurvey();
+
+        assertDrains();
+        assertThat(member.disk.list()).contains(RESERVE);
+    }
+
+    private void assertDrains() {
         for (int id = 1; id <= MESSAGES; id++) {
             var taken = (Result.Taken) scenario.apply(member, new Command.Take(QUEUE, 1), 40);
             assertThat(MessageCodec.decode(member.core.log.body(taken.bodyQueue(), id))
@@ -83,7 +99,7 @@ class RepairOnFullDiskScenariosTest {
         assertThat(scenario.nodes.violations).isEmpty();
     }
 
-    private void startWithReleasedReserve(long diskMebibytes) throws IOException {
+    private void start(long diskMebibytes) {
         var nodes = new SimulatedNodes(1);
         nodes.logOptions = LogOptions.defaults().withTailCacheBytes(0);
         scenario = new NodeScenario(nodes, 3);
@@ -93,6 +109,10 @@ class RepairOnFullDiskScenariosTest {
             scenario.apply(new Command.Send(QUEUE, new MessageBody(payload(id), "", Map.of(), 0, null)));
         }
         scenario.within(30, () -> member.disk.list().contains(RESERVE));
+    }
+
+    private void startWithReleasedReserve(long diskMebibytes) throws IOException {
+        start(diskMebibytes);
         fillDisk("ballast", 0);
         scenario.within(5, member.core.snapshots.take()::isDone);
         assertThat(member.disk.list()).doesNotContain(RESERVE);
