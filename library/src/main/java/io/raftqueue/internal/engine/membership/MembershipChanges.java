@@ -234,7 +234,10 @@ final class MembershipChanges {
                 && current().member(task.incarnation) != null) {
             return new Verdict(Status.CATCHING_UP, task.request.id() + " is still catching up");
         }
-        if (task.started) {
+        // An earlier copy of the request may have started the removal, here or on the previous leader.
+        boolean gone = task.request.kind() == Admin.Kind.REMOVE
+                && current().members().stream().noneMatch(m -> m.id().equals(task.request.id()));
+        if (task.started || gone) {
             return null;
         }
         return new Verdict(

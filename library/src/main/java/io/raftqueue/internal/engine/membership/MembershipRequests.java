@@ -54,6 +54,19 @@ public final class MembershipRequests {
             this.deadline = deadline;
             this.wasMember = wasMember;
         }
+
+        /**
+         * A leader may hold a removal back until its timeout, so one that gets it late is given only the rest. That includes half of the
+         * time that this node waits beyond the deadline, in which a new leader can still commit the change.
+         */
+        Admin requestAt(long now) {
+            if (request.kind() == Admin.Kind.JOIN) {
+                return request;
+            }
+            long millis = Math.min(request.timeoutMillis(), millisUntil(deadline + RESEND_NANOS / 2, now));
+            return new Admin(
+                    request.requestId(), request.kind(), request.id(), request.raftAddress(), request.force(), millis);
+        }
     }
 
     private final Consensus consensus;
@@ -100,7 +113,7 @@ public final class MembershipRequests {
                     + " joins and removals already wait on this node; retry later (" + state.get() + ")"));
             return;
         }
-        long millis = Math.max(1, TimeUnit.NANOSECONDS.toMillis(deadline - now));
+        long millis = millisUntil(deadline, now);
         long requestId = nextId++;
         pending.put(
                 requestId,
@@ -111,6 +124,10 @@ public final class MembershipRequests {
                         deadline,
                         isMember(id)));
         tick(now);
+    }
+
+    private static long millisUntil(long deadline, long now) {
+        return Math.max(1, TimeUnit.NANOSECONDS.toMillis(deadline - now));
     }
 
     private boolean isMember(String id) {
@@ -133,7 +150,7 @@ public final class MembershipRequests {
             } else if (hasLeader.getAsBoolean() && (!p.sent || now - p.sentAt >= RESEND_NANOS)) {
                 p.sent = true;
                 p.sentAt = now;
-                toLeader.accept(p.request, now);
+                toLeader.accept(p.requestAt(now), now);
             }
         }
     }

@@ -293,6 +293,18 @@ class StalledVoterScenariosTest {
         }
 
         @Test
+        void isRefusedInTimeIfTheLeaderChangesWhileItWaits() {
+            fill(first);
+            scenario.advance(4);
+            CompletableFuture<JoinOutcome> removal = remove(second, leader, false);
+            scenario.advance(3);
+
+            scenario.elect(second);
+
+            assertRefused(removal, leader);
+        }
+
+        @Test
         void succeedsOnceTheVoterStoresAgain() {
             fill(first);
             scenario.advance(4);
