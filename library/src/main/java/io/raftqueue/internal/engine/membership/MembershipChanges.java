@@ -67,8 +67,8 @@ final class MembershipChanges {
     private final VoterChanges automatic;
     private final Map<MembershipTask.Key, MembershipTask> tasks = new LinkedHashMap<>();
     /**
-     * The outcomes of cancelled joins and completed removals. They may be resent if their response was lost, and must
-     * not start again.
+     * The outcomes of cancelled joins, and of removals that completed or waited in vain. They may be resent if their
+     * response was lost or late, and must not start again.
      */
     private final Map<MembershipTask.Key, Verdict> finished = new LinkedHashMap<>() {
         @Override
@@ -445,8 +445,13 @@ final class MembershipChanges {
                     + " is running with the voters option, so it would join again by itself: stop it first");
         }
         String objection = task.request.force() ? null : objectionToRemoving(target, now);
-        if (objection != null) { // a repair or a snapshot may end it soon
-            return now - task.deadline < 0 ? null : conflict(objection);
+        if (objection != null) {
+            if (now - task.deadline < 0) {
+                return null; // a repair or a snapshot may end it soon
+            }
+            Verdict refusal = conflict(objection);
+            finished.put(task.key, refusal); // a repetition of the request may cross this response
+            return refusal;
         }
         if (target.incarnation().equals(self.incarnation())) {
             reachability.transferLeadership(

@@ -7,8 +7,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftqueue.JoinOutcome;
 import io.raftqueue.MembershipException;
 import io.raftqueue.internal.engine.net.PeerMessage.Admin;
+import io.raftqueue.internal.engine.net.PeerMessage.Envelope;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.Result;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -302,6 +304,30 @@ class StalledVoterScenariosTest {
             scenario.elect(second);
 
             assertRefused(removal, leader);
+        }
+
+        /** A follower repeats its request until the response arrives, so a repetition can cross the refusal. */
+        @Test
+        void isNotCarriedOutAfterItsRefusal() {
+            fill(first);
+            scenario.advance(4);
+            List<Admin> repetitions = new ArrayList<>();
+            scenario.network = (to, message) -> !(message instanceof Admin request) || repetitions.add(request);
+            assertRefused(remove(second, second, false), second);
+            first.disk.capacity(1L << 40);
+            scenario.within(3, () -> first.core.consensus.commitIndex() == leader.core.consensus.commitIndex());
+
+            var late = new Envelope(
+                    leader.core.consensus.configuration().clusterId(),
+                    second.incarnation(),
+                    second.name,
+                    second.address,
+                    leader.incarnation(),
+                    repetitions.get(repetitions.size() - 1));
+            scenario.nodes.run(leader, () -> leader.receive(late));
+            scenario.advance(5);
+
+            assertThat(isMember(second)).isTrue();
         }
 
         @Test
