@@ -115,6 +115,9 @@ public final class BodyRepair {
                     Math.min(parts.options.watermarkOf(parts.disk.totalBytes()) / 2, 2 * parts.reserve.bytes());
             long keptFree = Math.min(maxKeptFree, Math.max(margin(), forDraining) + parts.reserve.missingBytes())
                     + parts.snapshots.spaceForNext();
+            if (!parts.reserve.isPresent()) { // it no longer covers a small snapshot, without which no file is freed
+                keptFree = Math.max(keptFree, parts.snapshots.newestBytes() + margin() / 2);
+            }
             try (Compaction copy = new Compaction(parts, keptFree, bytes -> {})) {
                 copy.write(records);
                 copy.publish();
