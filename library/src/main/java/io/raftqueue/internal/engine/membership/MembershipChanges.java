@@ -481,8 +481,11 @@ final class MembershipChanges {
     /** Names the voters that respond but store nothing, if the others would be no majority after this removal. */
     private String stalledVotersNeededWithout(Member target, long now) {
         Configuration next = current().without(target.incarnation());
+        // These may be down although a new leader still counts them as reachable. The change itself does not rely on
+        // them.
+        List<Member> unheard = followersThat(follower -> follower.millisSinceContact() < 0, now);
         Map<Boolean, List<String>> byStoring = next.voters().stream()
-                .filter(voter -> isReachable(voter, now))
+                .filter(voter -> isReachable(voter, now) && !unheard.contains(voter))
                 .collect(Collectors.partitioningBy(
                         voter -> consensus.hasStoredInTerm(voter.incarnation())
                                 && consensus.nanosSinceStored(voter.incarnation(), now)
@@ -494,15 +497,19 @@ final class MembershipChanges {
     }
 
     private boolean isOnlyIntactVoter(Member target, long now) {
-        List<Member> lagging = consensus.followers(now).stream()
-                .filter(follower -> follower.match() < consensus.commitIndex())
-                .map(FollowerStatus::member)
-                .toList();
+        List<Member> lagging = followersThat(follower -> follower.match() < consensus.commitIndex(), now);
         return current().voters().stream()
                 .filter(voter -> isReachable(voter, now) && !damaged.test(voter))
                 .filter(voter -> voter.equals(target) || !lagging.contains(voter))
                 .toList()
                 .equals(List.of(target));
+    }
+
+    private List<Member> followersThat(Predicate<FollowerStatus> condition, long now) {
+        return consensus.followers(now).stream()
+                .filter(condition)
+                .map(FollowerStatus::member)
+                .toList();
     }
 
     private boolean isReachable(Member member, long now) {

@@ -295,6 +295,19 @@ class StalledVoterScenariosTest {
         }
 
         @Test
+        void blamesNoDiskForAVoterThatHasNotRespondedToANewLeader() {
+            first.paused = true;
+            scenario.elect(second);
+
+            CompletableFuture<JoinOutcome> removal = scenario.requestChange(second, Admin.Kind.REMOVE, leader, 2);
+
+            scenario.within(3, removal::isDone);
+            assertThat(failureOf(removal))
+                    .isInstanceOf(MembershipException.class)
+                    .hasMessageContaining("bring members back");
+        }
+
+        @Test
         void isRefusedInTimeIfTheLeaderChangesWhileItWaits() {
             fill(first);
             scenario.advance(4);
