@@ -119,9 +119,9 @@ public interface RaftNode extends QueueProvider, AutoCloseable {
      *
      * <p>The future fails with {@link MembershipException}, and nothing is changed, if the member is unknown. Unless
      * {@code force} is true, it also fails if the cluster would lose its quorum. It waits until the deadline, and then
-     * fails in the same way, while the quorum would need a voter that stores nothing, as with a full disk, or while every
-     * other voter has damaged files, lags or is unreachable.
-     * It fails with {@link OutcomeUnknownException} if the leader does not respond before the deadline.
+     * fails in the same way, while the quorum would need a voter that stores nothing, as with a full disk, or while the
+     * member is a reachable voter without damaged files and every other voter has some, lags or is unreachable. It fails
+     * with {@link OutcomeUnknownException} if the leader does not respond before the deadline.
      */
     CompletableFuture<Void> remove(String id, boolean force, Duration deadline);
 

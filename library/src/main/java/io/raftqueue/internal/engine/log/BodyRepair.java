@@ -81,8 +81,8 @@ public final class BodyRepair {
     }
 
     /**
-     * Stores the bodies that another member has supplied. They may use the free space beside the reserve, and half of a released reserve: the queues cannot drain
-     * without them, so nothing else would free that space.
+     * Stores the bodies that another member has supplied. They may use the free space beside the reserve, and half of a released
+     * reserve: the queues cannot drain without them, so nothing else would free that space.
      *
      * @throws NoSpaceException if they do not fit
      */
