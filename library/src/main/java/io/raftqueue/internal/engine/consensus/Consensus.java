@@ -158,6 +158,11 @@ public final class Consensus {
         return leadership == null || !leadership.acceptsProposals() ? 0 : leadership.proposals.add(false, payload);
     }
 
+    /** Returns the payload bytes that the next {@link #flush} will append together. */
+    public long unflushedBytes() {
+        return server.leadership == null ? 0 : server.leadership.proposals.bufferBytes();
+    }
+
     /** Whether something was proposed since the last {@link #flush}. */
     public boolean awaitsFlush() {
         return server.leadership != null && server.leadership.proposals.awaitFlush();

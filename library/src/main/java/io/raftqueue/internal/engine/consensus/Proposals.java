@@ -54,6 +54,10 @@ final class Proposals {
         }
     }
 
+    long bufferBytes() {
+        return bufferBytes;
+    }
+
     long uncommittedBytes() {
         return uncommittedBytes;
     }

@@ -86,7 +86,7 @@ final class ForwardedBatches {
     }
 
     void onForward(UUID member, Forward batch) {
-        if (queued.isEmpty() && canAppend()) {
+        if (queued.isEmpty() && canAppend(batch)) {
             append(member, batch);
         } else if (consensus.role() == RaftRole.LEADER
                 && queued.size() < MAX_QUEUED
@@ -97,19 +97,21 @@ final class ForwardedBatches {
     }
 
     /**
-     * Whether batches may be appended now: this term's no-op is applied, the disk has space, and the uncommitted
-     * entries are within the limit.
+     * Whether this batch may be appended now: this term's no-op is applied, the disk has space, and the uncommitted
+     * entries are within the limit. Proposals are written together, and the leader steps down if they do not fit, so a batch
+     * that does not fit beside them waits for that write.
      */
-    private boolean canAppend() {
+    private boolean canAppend(Forward batch) {
+        long unflushed = consensus.unflushedBytes();
         return state.isReadyToLead()
                 && !membership.cluster().awaitsOlderCluster()
                 && consensus.uncommittedBytes() <= maxBytes
-                && log.hasSpaceFor(0);
+                && log.hasSpaceFor(unflushed == 0 ? 0 : unflushed + batch.batch().length);
     }
 
     /** Appends as many queued batches as the leader can accept now. */
     void pump() {
-        while (!queued.isEmpty() && canAppend()) {
+        while (!queued.isEmpty() && canAppend(queued.values().iterator().next())) {
             BatchId next = queued.keySet().iterator().next();
             Forward batch = Objects.requireNonNull(queued.remove(next));
             queuedBytes -= batch.batch().length;

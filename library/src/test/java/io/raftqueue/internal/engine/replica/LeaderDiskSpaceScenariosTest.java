@@ -56,6 +56,22 @@ class LeaderDiskSpaceScenariosTest {
         sends.forEach(s -> assertThat(scenario.awaitResult(s)).isInstanceOf(Result.Sent.class));
     }
 
+    /** A leader that cannot append what it has proposed steps down, and its successor would get the same batches again. */
+    @Test
+    void batchesThatFitOnlyOneAtATimeCauseNoElection() {
+        long term = leader.core.consensus.term();
+        scenario.nodes.members.forEach(m -> m.disk.capacity(m.disk.used() + 7 * BIG));
+
+        List<CompletableFuture<Result>> sends = scenario.followers().stream()
+                .map(follower -> scenario.send(follower, 3 * BIG, 20))
+                .toList();
+        scenario.advance(2);
+
+        assertThat(scenario.nodes.members).allMatch(m -> m.core.consensus.term() == term);
+        assertThat(sends).allMatch(CompletableFuture::isDone);
+        assertThat(sends).anyMatch(send -> !send.isCompletedExceptionally() && send.join() instanceof Result.Sent);
+    }
+
     @Test
     void laggingFollowerWithFullDiskFailsReadsFast() {
         SimulatedMember full = scenario.followers().get(0);
