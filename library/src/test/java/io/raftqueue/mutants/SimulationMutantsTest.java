@@ -20,11 +20,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("campaign")
 class SimulationMutantsTest {
     private static final String WORKERS = "node.worker.WorkerModelTest#everyMessageIsHandledAndEveryWorkerTerminates";
-    private static final String NODES = "engine.replica.RedriveSimulationTest#redrivesRunsAndCleaningHoldUnderFaults";
-    private static final String TOPICS =
-            "engine.replica.TopicSimulationTest#noPublishIsPartialRepeatedOrReorderedUnderFaults";
-    private static final String OUTCOMES =
-            "engine.replica.OutcomeSimulationTest#noOutcomeIsWrongAndEveryWaiterEndsUnderFaults";
+    private static final String NODES = "engine.replica.NodeSimulationTest#redrivesReachTheirLimits";
+    private static final String TOPICS = "engine.replica.NodeSimulationTest#topicsReachTheirEvents";
+    private static final String OUTCOMES = "engine.replica.NodeSimulationTest#outcomesReachTheirEvents";
     private static final Map<String, String> CLEARED_SEEDS = new HashMap<>();
 
     enum Mutant {

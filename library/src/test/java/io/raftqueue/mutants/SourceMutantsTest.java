@@ -145,7 +145,7 @@ class SourceMutantsTest {
                 "engine.queue.StateScriptsTest#scripts",
                 change("engine/queue/DeadLetterMoves", "message.entry > command.readAtIndex()", "message.entry < 0")),
         RATE_LIMIT_WAKES_NO_CONSUMER(
-                "engine.replica.JobSimulationTest#aLimitedQueueReachesItsRate",
+                "engine.replica.RateLimitScenariosTest#aLimitedQueueReachesItsRate",
                 change("engine/queue/QueueData", "Math.min(next, rateLimit.nextDue())", "next")),
 
         STOPPED_NODE_KEEPS_LEADERSHIP(

@@ -1,7 +1,8 @@
 package io.raftqueue.internal.engine.replica;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.raftqueue.internal.model.command.Command;
-import io.raftqueue.internal.model.command.MessageCodec;
+import io.raftqueue.internal.model.command.MessageBody;
 import io.raftqueue.internal.model.command.Result;
 import io.raftqueue.internal.model.command.StoredMessage;
 import io.raftqueue.internal.model.command.StoredState;
@@ -41,10 +42,11 @@ abstract class CommandWorkers implements SimulatedWorkers {
         return command.toString();
     }
 
-    /** Adds the event to those that the schedules have reached, if it happened. */
-    static <E> boolean note(Set<E> seen, E event, boolean happened) {
+    /** Adds the event to those that the schedule has reached, if it happened. */
+    @CanIgnoreReturnValue
+    final boolean note(Enum<?> event, boolean happened) {
         if (happened) {
-            seen.add(event);
+            nodes.coverage.add(event);
         }
         return happened;
     }
@@ -66,8 +68,8 @@ abstract class CommandWorkers implements SimulatedWorkers {
     }
 
     final boolean readsCommittedBody(SimulatedMember at, long bodyQueue, long number) {
-        byte[] body = at.core.log.body(bodyQueue, number);
-        return body != null && MessageCodec.decode(body).equals(nodes.committed.invariants.body(bodyQueue, number));
+        MessageBody committed = nodes.committed.invariants.body(bodyQueue, number);
+        return at.hasBody(bodyQueue, number, body -> body.equals(committed));
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.replica;
 
+import io.raftqueue.internal.engine.consensus.Configuration;
 import io.raftqueue.internal.engine.consensus.Entry;
 import io.raftqueue.internal.engine.queue.BatchResult;
 import io.raftqueue.internal.engine.queue.Changes;
@@ -9,6 +10,7 @@ import io.raftqueue.internal.engine.replica.call.ClientSession;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.CommandBatch;
 import io.raftqueue.internal.model.command.CommandCodec;
+import io.raftqueue.internal.model.command.ReplicatedQueueStats;
 import io.raftqueue.internal.model.command.Result;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -20,6 +22,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Records the entries that any member committed, which must be identical on all members (State Machine Safety), and
@@ -50,6 +55,11 @@ final class CommittedHistory {
     private boolean ended;
     int configurations;
 
+    /** The newest committed configuration, and its index. */
+    Configuration configuration;
+
+    long configurationIndex;
+
     /** Notified of each applied entry and the results of its commands. */
     interface ApplyListener {
         void applied(long index, long time, CommandBatch batch, List<Result> results);
@@ -70,18 +80,22 @@ final class CommittedHistory {
         }
     }
 
-    ApplyListener listener = (index, time, batch, results) -> {};
+    final List<ApplyListener> listeners = new ArrayList<>();
 
     /** Checks each entry, or null. It keeps every body, which a schedule under load cannot afford. */
     StateInvariants invariants;
+
+    private LiveBodies live;
 
     CommittedHistory(SimulatedNodes nodes) {
         this.nodes = nodes;
     }
 
-    /** Call it before the first entry is committed. */
-    void checkInvariants() {
+    /** Call it before the first entry is committed. Returns the bodies that the reference state will need. */
+    LiveBodies checkInvariants() {
         invariants = new StateInvariants(state, nodes::reportViolation);
+        live = new LiveBodies(invariants);
+        return live;
     }
 
     /** Stops all further comparisons. */
@@ -131,15 +145,24 @@ final class CommittedHistory {
     private void apply(Entry e) {
         if (e.internal()) {
             long before = state.wallClockOffset();
-            configurations += Applier.applyInternal(e, state) == null ? 0 : 1;
-            listener.noLeaderFor(state.wallClockOffset() - before);
+            Configuration next = Applier.applyInternal(e, state);
+            if (next != null) {
+                configurations++;
+                configuration = next;
+                configurationIndex = e.index();
+            }
+            listeners.forEach(listener -> listener.noLeaderFor(state.wallClockOffset() - before));
         } else {
             CommandBatch batch = CommandCodec.decode(e.payload());
             BatchResult outcome = invariants == null
                     ? state.apply(e.index(), e.time(), batch, Changes.NONE)
-                    : invariants.apply(e.index(), e.time(), batch, Changes.NONE);
+                    : invariants.apply(e.index(), e.time(), batch, live);
+            if (live != null) {
+                live.onEntryApplied();
+            }
             if (outcome instanceof BatchResult.Applied applied) {
-                listener.applied(e.index(), state.time(), batch, applied.results());
+                nodes.log(() -> "entry " + e.index() + " is committed: " + describe(batch, applied.results()));
+                listeners.forEach(listener -> listener.applied(e.index(), state.time(), batch, applied.results()));
                 for (int i = 0; i < batch.commands().size(); i++) {
                     recordResult(
                             e.index(),
@@ -152,6 +175,13 @@ final class CommittedHistory {
         if (e.index() % COMPARE_INTERVAL == 0) {
             hashes.add(state.hash());
         }
+    }
+
+    private static String describe(CommandBatch batch, List<Result> results) {
+        return IntStream.range(0, results.size())
+                .mapToObj(i -> batch.commands().get(i).tag() + " "
+                        + batch.commands().get(i).queue() + " " + results.get(i))
+                .collect(Collectors.joining("; "));
     }
 
     private void recordResult(long index, CommandBatch batch, Command command, Result result) {
@@ -182,6 +212,17 @@ final class CommittedHistory {
     /** Returns the number of committed entries. */
     int size() {
         return entries.size();
+    }
+
+    @Nullable
+    ReplicatedQueueStats stats(String queue) {
+        return state.stats(queue);
+    }
+
+    /** Returns the ready messages of a queue in the reference state. */
+    long depth(String queue) {
+        ReplicatedQueueStats stats = state.stats(queue);
+        return stats == null ? 0 : stats.depth();
     }
 
     long termAt(long index) {

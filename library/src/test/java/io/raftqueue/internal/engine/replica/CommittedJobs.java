@@ -230,8 +230,9 @@ final class CommittedJobs implements CommittedHistory.ApplyListener {
     }
 
     /** Checks a message that a member has in the dead-letter queue. */
-    void checkMoved(long id, MessageBody body) {
-        Job job = id > moved.size() ? null : jobs.get(moved.get((int) id - 1));
+    void checkMoved(long id, long nextId, MessageBody body) {
+        long position = moved.size() - (nextId - id); // the IDs of a queue need not start at 1
+        Job job = position < 0 || position >= moved.size() ? null : jobs.get(moved.get((int) position));
         require(
                 job != null
                         && NodeWorkers.value(body) == job.value

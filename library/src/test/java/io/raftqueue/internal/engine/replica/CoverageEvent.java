@@ -1,33 +1,29 @@
 package io.raftqueue.internal.engine.replica;
 
-/** An event that a {@link NodeSchedule} may cover. A campaign counts the schedules that covered each one. */
+/** An event that a {@link NodeSchedule} may cover, beside its faults and activities. A campaign counts the schedules of each. */
 enum CoverageEvent {
-    TAIL_AT_ELECTION("uncommitted tail at an election"),
-    MEMBERSHIP_CHANGE("membership change committed"),
-    SNAPSHOT_INSTALL("snapshot install"),
-    KILL("kill -9"),
-    POWER_CUT("power cut"),
-    POWER_CUT_IN_A_WRITE("power cut during disk I/O"),
-    DISK_ERROR("disk error"),
-    WIPED("wiped directory"),
-    PARTITION("full partition"),
-    ONE_WAY("one-way partition"),
-    LINK_BROKE("link break seen by some"),
-    FROZEN("frozen member"),
-    DISK_FULL("disk full"),
-    TRANSFER("leadership transfer"),
-    SNAPSHOT("snapshot"),
-    JOINED("newcomer"),
-    REMOVAL("removal requested"),
-    DETHRONED("leaders cut off in a row"),
-    THIN_MAJORITY("power cut in a bare majority"),
-    LATE("long-delayed message"),
-    CANCELLED("cancelled call"),
-    EXPIRED("expired call");
-
-    final String text;
-
-    CoverageEvent(String text) {
-        this.text = text;
-    }
+    TAIL_AT_ELECTION,
+    MEMBERSHIP_CHANGE,
+    SNAPSHOT,
+    SNAPSHOT_INSTALL,
+    POWER_CUT_IN_A_WRITE,
+    DISK_ERROR,
+    PARTITION,
+    ONE_WAY,
+    LINK_BROKE,
+    LEADERS_CUT_OFF_IN_A_ROW,
+    LATE,
+    CANCELLED,
+    EXPIRED,
+    REPAIRED,
+    REJOINED,
+    STOPPED_ON_DAMAGE,
+    ROOM_MADE,
+    OLD_LOG_DELETED_FOR_SPACE,
+    SHARE_USED_UP,
+    DRAINED_WHILE_FULL,
+    SERVED_DURING_A_FAULT,
+    SWAP_DEMANDED,
+    INSTANCE_REPLACED,
+    HEALTH_ISSUE
 }

@@ -6,16 +6,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.internal.engine.consensus.Member;
-import io.raftqueue.internal.engine.replica.runtime.Stay;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.Result;
 import io.raftqueue.internal.model.spi.VoterStatus;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
@@ -34,8 +31,6 @@ final class Fleet {
     private final List<CompletableFuture<Result>> sends = new ArrayList<>();
     private final int target;
     private final Begin begin;
-    private final Map<SimulatedMember, ReplicaFacade> facades = new HashMap<>();
-    private final Map<SimulatedMember, Closing> closing = new HashMap<>();
     private long steps;
 
     /** Starts {@code target} instances. Without a list, the first one bootstraps the cluster, and the others join it. */
@@ -47,7 +42,7 @@ final class Fleet {
                 ? new Begin.Members(IntStream.range(0, target)
                         .mapToObj(i -> "node" + i + "=" + SimulatedNodes.address(i))
                         .toList())
-                : new Begin.Join("service:3001");
+                : new Begin.Join(SimulatedNodes.SERVICE);
         SimulatedMember first = create();
         first.begin = withList ? begin : new Begin.Bootstrap();
         start(first);
@@ -85,8 +80,6 @@ final class Fleet {
 
     void start(SimulatedMember member) {
         nodes.start(member);
-        closing.remove(member);
-        facades.put(member, new ReplicaFacade(member.core));
     }
 
     List<SimulatedMember> running() {
@@ -95,8 +88,7 @@ final class Fleet {
 
     /** Begins a graceful shutdown, which later steps complete. */
     void signal(SimulatedMember member) {
-        closing.computeIfAbsent(member, Closing::new);
-        member.core.membership.voters().beginClosing(member.now());
+        nodes.shutDown(member);
     }
 
     void close(Collection<SimulatedMember> members) {
@@ -119,7 +111,7 @@ final class Fleet {
     }
 
     NodeStatus status(SimulatedMember member) {
-        return facades.get(member).status().status();
+        return member.facade().status().status();
     }
 
     VoterStatus voterStatus(SimulatedMember member) {
@@ -174,10 +166,10 @@ final class Fleet {
         List<SimulatedMember> serving = new ArrayList<>();
         for (SimulatedMember member : nodes.members) {
             if (SimulatedNodes.isRunning(member)) {
-                facades.get(member).publishStatus(member.now(), false);
-                if (closing.containsKey(member)) {
-                    closing.get(member).step();
-                } else if (steps % STEPS_PER_SEND == 0 && status(member).ready()) {
+                member.facade().publishStatus(member.now(), false);
+                if (member.shutdown == null
+                        && steps % STEPS_PER_SEND == 0
+                        && status(member).ready()) {
                     serving.add(member);
                 }
             }
@@ -194,35 +186,6 @@ final class Fleet {
                 scenario.submit(at, new Command.Send(NodeScenario.QUEUE, body), timeoutSeconds);
         sends.add(result);
         return result;
-    }
-
-    /** A graceful shutdown: the real {@link Stay}, and then the wait for the calls in flight. */
-    private final class Closing implements Stay.RaftTasks {
-        private final SimulatedMember member;
-        private final Stay stay;
-        private boolean mayLeave;
-
-        Closing(SimulatedMember member) {
-            this.member = member;
-            this.stay = new Stay(member.name, facades.get(member), this, member::now);
-        }
-
-        void step() {
-            member.task(() -> mayLeave = mayLeave || stay.tryLeave());
-            if (mayLeave && (member.core.session.idle() || scenario.leaderOrNull() == null)) {
-                nodes.kill(member);
-            }
-        }
-
-        @Override
-        public void execute(Runnable task) {
-            task.run();
-        }
-
-        @Override
-        public boolean ask(BooleanSupplier over) {
-            return over.getAsBoolean();
-        }
     }
 
     /** Checks that the queue has each confirmed message, and no message twice. Returns how many sends were not confirmed. */

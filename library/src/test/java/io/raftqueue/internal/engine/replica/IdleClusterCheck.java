@@ -17,18 +17,24 @@ final class IdleClusterCheck {
      */
     private static final int WINDOW_SECONDS = 4;
 
-    private static final int MAX_WINDOWS = 8;
+    private static final int MAX_WINDOWS = 20; // outcomes expire for 30 s, and a snapshot follows 20 s later
 
-    private static final int DISK = 160 << 10;
+    private static final int DISK = 176 << 10;
+
+    /** The active one, the next one, the reserve, and one that the last snapshot ends in. */
+    private static final int SEGMENTS = 4;
+
     private static final int FILES = 18;
     private static final int OPEN_FILES = 9;
     private static final int STATE = 2 << 10;
+    private static final int STATE_PER_MEMBER = 100;
     private static final int INDEX_PER_SEGMENT = 2 << 10;
     private static final int INDEX_PER_BODY_QUEUE = 1 << 10;
-    /**
-     * Messages per second across all members. Heartbeats, presence and their responses total 102 with seven members.
-     */
-    private static final int MAX_MESSAGES_PER_SECOND = 150;
+    /** Heartbeats, the probes of readiness and their responses, for each member and second. */
+    private static final int MESSAGES_WITH_LEADER = 20;
+
+    /** Presence and reports, for each pair of members and second. */
+    private static final int MESSAGES_PER_PAIR = 5;
 
     private final SimulatedNodes nodes;
     private final NodeDelivery delivery;
@@ -57,12 +63,13 @@ final class IdleClusterCheck {
             changes += changes(members);
             // A repair waits between its steps, and must end.
             changes += members.stream()
-                    .filter(m -> m.core.log.damage().status().exists())
+                    .filter(m -> m.core.log.damage().status().exists()
+                            || m.core.log.damage().isSnapshotDamaged())
                     .count();
             require(
                     "all members",
                     nodes.network.sent() - sent,
-                    WINDOW_SECONDS * MAX_MESSAGES_PER_SECOND,
+                    WINDOW_SECONDS * maxMessagesPerSecond(),
                     "messages sent while idle");
         }
         require("all members", changes, 0, "recurring disk writes");
@@ -72,17 +79,36 @@ final class IdleClusterCheck {
         }
         for (SimulatedMember m : members) {
             ResourceUsage f = ResourceUsage.of(m);
-            require(m.name, f.disk(), DISK, "bytes on disk");
+            require(m.name, f.disk(), DISK + SEGMENTS * f.segment() + retainedBytes(members), "bytes on disk");
             require(m.name, f.files(), FILES, "files");
             require(m.name, f.open(), OPEN_FILES, "open files");
             require(
                     m.name,
                     f.state(),
-                    STATE + (nodes.workers == null ? 0 : nodes.workers.recordBytes()),
+                    STATE
+                            + STATE_PER_MEMBER * nodes.members.size()
+                            + nodes.committed.invariants.cachedResultBytes()
+                            + nodes.workers.stream()
+                                    .mapToLong(SimulatedWorkers::recordBytes)
+                                    .sum(),
                     "bytes of state");
             require(m.name, f.index(), maxIndexBytes(m), "bytes of memory for its log's index");
             require(m.name, f.calls(), 0, "open calls and unread takes");
         }
+    }
+
+    /** The others retain entries for a member that is gone. */
+    private long retainedBytes(List<SimulatedMember> members) {
+        return nodes.committed.configuration.members().size() > members.size()
+                ? 2L * nodes.oracle.plan.segmentBytes()
+                : 0;
+    }
+
+    private long maxMessagesPerSecond() {
+        long members = Math.max(
+                nodes.committed.configuration.members().size(),
+                nodes.members.stream().filter(m -> m.up).count());
+        return members * (MESSAGES_WITH_LEADER + MESSAGES_PER_PAIR * (members - 1));
     }
 
     /** Only the existing files and queues may take memory. With workers, a queue has secondary bodies too. */
@@ -90,7 +116,7 @@ final class IdleClusterCheck {
         long segments = member.disk.list().stream()
                 .filter(name -> name.endsWith(".seg"))
                 .count();
-        long bodyQueues = member.core.stateWatcher.all().size() * (nodes.workers == null ? 1L : 2L);
+        long bodyQueues = member.core.stateWatcher.all().size() * (nodes.workers.isEmpty() ? 1L : 2L);
         return INDEX_PER_SEGMENT * segments + INDEX_PER_BODY_QUEUE * bodyQueues;
     }
 

@@ -11,7 +11,6 @@ import io.raftqueue.internal.model.command.DeliveryCommand;
 import io.raftqueue.internal.model.command.DeliveryCommand.Delivery;
 import io.raftqueue.internal.model.command.DeliveryCommand.NackType;
 import io.raftqueue.internal.model.command.MessageBody;
-import io.raftqueue.internal.model.command.MessageCodec;
 import io.raftqueue.internal.model.command.ReplicatedQueueStats;
 import io.raftqueue.internal.model.command.Result;
 import io.raftqueue.internal.model.command.Scheduling;
@@ -32,9 +31,17 @@ import java.util.Set;
  * {@link CommittedJobs} checks the log.
  */
 final class JobWorkers extends CommandWorkers {
+    /** What the schedules must reach to prove anything. */
+    enum Event {
+        MOVED,
+        REPLACED,
+        REPEATED,
+        OVERTAKEN
+    }
+
     private record Held(long queueUid, Delivery delivery) {}
 
-    final CommittedJobs model;
+    private final CommittedJobs model;
     private final List<Held> held = new ArrayList<>();
 
     /** The sends with a retry id, which their sender may repeat on any member. */
@@ -45,7 +52,7 @@ final class JobWorkers extends CommandWorkers {
     JobWorkers(SimulatedNodes nodes) {
         super(nodes);
         model = new CommittedJobs(nodes::reportViolation);
-        nodes.committed.listener = model;
+        nodes.committed.listeners.add(model);
     }
 
     @Override
@@ -107,7 +114,8 @@ final class JobWorkers extends CommandWorkers {
             headers.put(ReservedHeaders.NAME, "n" + nodes.random.nextInt(3));
         }
         String retryId = scheduling.isNamed() ? null : "attempt-" + nextValue;
-        MessageBody body = numbered(8 + nodes.random.nextInt(200), nextValue++).withHeaders(headers);
+        MessageBody body = nodes.marked(numbered(8 + nodes.random.nextInt(200), nextValue++))
+                .withHeaders(headers);
         Command send = new SendingCommand.SendEach(
                 QUEUE,
                 List.of(new SendingCommand.OutgoingMessage(body, -1, -1, scheduling)),
@@ -134,7 +142,8 @@ final class JobWorkers extends CommandWorkers {
             submit(at, new DeliveryCommand.Ack(QUEUE, one.queueUid(), deliveries));
         } else if (roll < 9) {
             NackType ending = roll < 6 ? NackType.RETRY : NackType.REJECT;
-            var error = new MessageBody("failed".getBytes(StandardCharsets.UTF_8), "text/plain", Map.of(), 0, null);
+            var error = new MessageBody(
+                    "failed".getBytes(StandardCharsets.UTF_8), "text/plain", Map.of(), nodes.newMarker(), null);
             submit(at, new DeliveryCommand.Nack(QUEUE, one.queueUid(), deliveries, ending, 0, error));
         } // otherwise the worker dies
     }
@@ -145,11 +154,12 @@ final class JobWorkers extends CommandWorkers {
         }
         for (StoredMessage message :
                 at.core.state().messages(DEAD_LETTERS, EnumSet.of(StoredState.READY), 0, Integer.MAX_VALUE)) {
-            byte[] body = at.core.log.body(message.bodyQueue(), message.body());
-            if (body == null) {
+            MessageBody body = at.readBody(message.bodyQueue(), message.body());
+            if (body != null) {
+                model.checkMoved(
+                        message.id(), nodes.committed.stats(DEAD_LETTERS).nextId(), body);
+            } else if (!at.mayLackBodies()) {
                 nodes.reportViolation("body: " + at.name + " cannot read the dead letter " + message);
-            } else {
-                model.checkMoved(message.id(), MessageCodec.decode(body));
             }
         }
     }
@@ -199,5 +209,9 @@ final class JobWorkers extends CommandWorkers {
     @Override
     public void verify() {
         model.verify();
+        note(Event.MOVED, model.moved() > 0);
+        note(Event.REPLACED, model.replaced > 0);
+        note(Event.REPEATED, model.repeated > 0);
+        note(Event.OVERTAKEN, model.overtaken > 0);
     }
 }

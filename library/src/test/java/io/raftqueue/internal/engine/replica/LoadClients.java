@@ -1,12 +1,12 @@
 package io.raftqueue.internal.engine.replica;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.OverloadedException;
 import io.raftqueue.StorageFullException;
 import io.raftqueue.internal.base.text.Causes;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.MessageBody;
-import io.raftqueue.internal.model.command.MessageCodec;
 import io.raftqueue.internal.model.command.Result;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -35,7 +35,12 @@ final class LoadClients {
      * @param messages the messages being sent or returned
      */
     private record Call(
-            SimulatedMember at, Command command, List<Sent> messages, long called, CompletableFuture<Result> result) {}
+            SimulatedMember at,
+            Command command,
+            List<Sent> messages,
+            long called,
+            long calledAt,
+            CompletableFuture<Result> result) {}
 
     private static final class QueueModel {
         /** Acknowledged messages that have not been taken or purged, by number. */
@@ -96,34 +101,38 @@ final class LoadClients {
                 .sum();
     }
 
-    void send(SimulatedMember at, String queue, int... sizes) {
+    @CanIgnoreReturnValue
+    CompletableFuture<Result> send(SimulatedMember at, String queue, int... sizes) {
         List<Sent> messages = new ArrayList<>();
         List<MessageBody> bodies = new ArrayList<>();
         long called = ++order;
         for (int bytes : sizes) {
-            long number = ++order;
+            long number = nodes.newMarker();
             messages.add(new Sent(number, bytes, called));
             bodies.add(new MessageBody(new byte[bytes], "application/octet-stream", Map.of(), number, null));
             offeredBytes += bytes;
         }
-        submit(
+        return submit(
                 at,
                 sizes.length == 1 ? new Command.Send(queue, bodies.get(0)) : new Command.SendAll(queue, bodies),
                 messages);
     }
 
-    void take(SimulatedMember at, String queue, int max) {
-        submit(at, new Command.Take(queue, max), List.of());
+    @CanIgnoreReturnValue
+    CompletableFuture<Result> take(SimulatedMember at, String queue, int max) {
+        return submit(at, new Command.Take(queue, max), List.of());
     }
 
     void submit(SimulatedMember at, Command command) {
         submit(at, command, List.of());
     }
 
-    private void submit(SimulatedMember at, Command command, List<Sent> messages) {
+    @CanIgnoreReturnValue
+    private CompletableFuture<Result> submit(SimulatedMember at, Command command, List<Sent> messages) {
         CompletableFuture<Result> result = new CompletableFuture<>();
-        calls.add(new Call(at, command, messages, ++order, result));
+        calls.add(new Call(at, command, messages, ++order, nodes.now, result));
         at.submit(command, result, timeoutNanos);
+        return result;
     }
 
     /** Processes the calls that have completed. */
@@ -191,19 +200,16 @@ final class LoadClients {
         List<Sent> back = new ArrayList<>();
         List<Command.Returned> bodies = new ArrayList<>();
         for (int i = 0; i < run.count(); i++) {
-            boolean unreadable = c.at().isOff() || c.at().lacksBodyByDamage(run.bodyQueue(), run.firstBody() + i);
-            byte[] stored = unreadable ? null : c.at().core.log.body(run.bodyQueue(), run.firstBody() + i);
-            if (stored == null) {
-                if (unreadable || nodes.now - c.at().installedAt < SNAPSHOT_GRACE_NANOS) {
-                    queue(c.command())
-                            .unknownTakes++; // a power cut or snapshot install happened before the body was read
+            MessageBody message = c.at().readBody(run.bodyQueue(), run.firstBody() + i);
+            if (message == null) {
+                if (c.at().explainsLostTake(c.calledAt()) || nodes.now - c.at().installedAt < SNAPSHOT_GRACE_NANOS) {
+                    queue(c.command()).unknownTakes++; // a fault or an installation came before the body was read
                     continue;
                 }
                 nodes.reportViolation("body: message " + (run.firstId() + i) + " of "
                         + c.command().queue() + " was taken at " + c.at().name + ", and its body is gone");
                 return;
             }
-            MessageBody message = MessageCodec.decode(stored);
             onMessageTaken(c, run.firstId() + i, message);
             if (returnRatio > 0 && nodes.random.nextDouble() < returnRatio) {
                 back.add(new Sent(message.sentAtMillis(), message.payload().length, ++order));

@@ -20,13 +20,11 @@ import io.raftqueue.internal.model.command.StoredOutcome;
 import io.raftqueue.internal.model.command.Subscribe;
 import io.raftqueue.internal.model.command.Subscriptions;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 
 /**
  * Workers on the two subscribers of a topic, whose messages have groups and tenants. They lease batches and runs, report
@@ -58,15 +56,13 @@ final class LongJobWorkers extends CommandWorkers implements CommittedHistory.Co
         OutcomeKind ending;
     }
 
-    private final Set<Event> seen;
     private final List<Receipt> receipts = new ArrayList<>();
     private final Map<OutcomeLookup, Job> jobs = new LinkedHashMap<>();
     private long nextValue;
 
-    LongJobWorkers(SimulatedNodes nodes, Set<Event> seen) {
+    LongJobWorkers(SimulatedNodes nodes) {
         super(nodes);
-        this.seen = seen;
-        nodes.committed.listener = this;
+        nodes.committed.listeners.add(this);
     }
 
     @Override
@@ -104,7 +100,7 @@ final class LongJobWorkers extends CommandWorkers implements CommittedHistory.Co
             if (roll % 2 == 0) {
                 headers.put(ReservedHeaders.GROUP, "g" + roll);
             }
-            return new Command.SendAll(TOPIC, Collections.nCopies(2, body(8).withHeaders(headers)));
+            return new Command.SendAll(TOPIC, List.of(body(8).withHeaders(headers), body(8).withHeaders(headers)));
         } else if (roll < 25) {
             return new DeliveryCommand.Lease(
                     QUEUES.get(roll % 2),
@@ -138,7 +134,7 @@ final class LongJobWorkers extends CommandWorkers implements CommittedHistory.Co
     }
 
     private MessageBody body(int bytes) {
-        return numbered(bytes, nextValue++, "", Map.of());
+        return nodes.marked(numbered(bytes, nextValue++, "", Map.of()));
     }
 
     @Override
@@ -165,10 +161,9 @@ final class LongJobWorkers extends CommandWorkers implements CommittedHistory.Co
             }
         } else if (result instanceof Result.Cancelled cancelled && cancelled.id() + cancelled.leasedId() > 0) {
             job(command, cancelled.id() + cancelled.leasedId()).cancelled = true;
-            note(seen, Event.REMOVED, cancelled.id() > 0);
+            note(Event.REMOVED, cancelled.id() > 0);
         } else if (command instanceof Rewrite rewrite) {
             note(
-                    seen,
                     Event.REWRITTEN,
                     rewrite.rewritten().stream()
                             .anyMatch(item -> item.content().equals(job(command, item.id()).progress)));
@@ -177,7 +172,7 @@ final class LongJobWorkers extends CommandWorkers implements CommittedHistory.Co
             if (settled.stale().isEmpty()) {
                 onAccepted(settle, !settled.cancelled().isEmpty());
             } else {
-                note(seen, Event.STALE_PROGRESS, command instanceof StoreProgress);
+                note(Event.STALE_PROGRESS, command instanceof StoreProgress);
             }
         }
     }
@@ -190,7 +185,7 @@ final class LongJobWorkers extends CommandWorkers implements CommittedHistory.Co
                 Objects.equals(
                         job.progress, at == null ? null : nodes.committed.invariants.body(at.bodyQueue(), at.body())),
                 leased + " lacks the last progress");
-        note(seen, Event.RESUMED, at != null);
+        note(Event.RESUMED, at != null);
         job.entry = leased.entry();
         receipts.add(new Receipt(command.queue(), leased.queueUid(), new Delivery(leased.firstId(), leased.entry())));
     }
@@ -200,13 +195,13 @@ final class LongJobWorkers extends CommandWorkers implements CommittedHistory.Co
         Job job = job(command, delivery.id());
         if (command instanceof DeliveryCommand.Ack) {
             job.ending = OutcomeKind.DONE;
-            note(seen, Event.DONE_ALL_THE_SAME, job.cancelled);
+            note(Event.DONE_ALL_THE_SAME, job.cancelled);
         } else if (command instanceof DeliveryCommand.Nack) {
             job.entry = 0;
         } else {
             require(job.entry == delivery.entry() && job.ending == null, "the stale " + command + " was accepted");
             require(flagged == job.cancelled, command + " has the wrong flag");
-            note(seen, Event.TOLD_OF_CANCELLATION, flagged);
+            note(Event.TOLD_OF_CANCELLATION, flagged);
             job.progress = command instanceof StoreProgress progress && !flagged ? progress.value() : job.progress;
         }
     }

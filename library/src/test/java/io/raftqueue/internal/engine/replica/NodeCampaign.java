@@ -5,19 +5,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.sun.management.OperatingSystemMXBean;
 import java.lang.management.ManagementFactory;
 import java.util.BitSet;
-import java.util.EnumMap;
-import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** Runs whole-node schedules with consecutive seeds, stops at the first failure, and reports the coverage. */
 final class NodeCampaign {
@@ -48,11 +49,12 @@ final class NodeCampaign {
     NodeSchedule.Outcome failure;
     private final long firstSeed;
     private final int maxSchedules;
-    private final Map<CoverageEvent, Integer> coverage = new EnumMap<>(CoverageEvent.class);
+    private final Map<Object, Integer> coverage = new HashMap<>();
     private long next;
     private long steps;
     private long completedCalls;
     private long stops;
+    private int metAllDemands;
     /** An order-independent hash of all outcomes. Two builds with the same fingerprint produce the same histories. */
     private long fingerprint;
 
@@ -62,8 +64,6 @@ final class NodeCampaign {
 
     private ProgressSample end = start;
     private ProgressSample lastReport = start;
-    /** Whether to print progress periodically. */
-    private boolean printsProgress;
 
     private NodeCampaign(long firstSeed, int maxSchedules) {
         this.firstSeed = firstSeed;
@@ -73,24 +73,18 @@ final class NodeCampaign {
 
     /** Runs the unmodified code, where any violation is a failure. */
     static NodeCampaign run(long firstSeed, int schedules, int threads, LongFunction<NodeSchedule> schedule) {
-        NodeCampaign c = new NodeCampaign(firstSeed, schedules);
-        c.printsProgress = true;
-        c.run(threads, o -> !o.violations().isEmpty(), schedule);
-        return c;
-    }
-
-    /** As above, on one thread and without reports of progress. */
-    static NodeCampaign run(long firstSeed, int schedules, LongFunction<NodeSchedule> schedule) {
-        return run(firstSeed, schedules, outcome -> !outcome.violations().isEmpty(), schedule);
+        return run(
+                firstSeed, schedules, threads, outcome -> !outcome.violations().isEmpty(), schedule);
     }
 
     static NodeCampaign run(
             long firstSeed,
             int schedules,
+            int threads,
             Predicate<NodeSchedule.Outcome> isFailure,
             LongFunction<NodeSchedule> schedule) {
         NodeCampaign c = new NodeCampaign(firstSeed, schedules);
-        c.run(1, isFailure, schedule);
+        c.run(threads, isFailure, schedule);
         return c;
     }
 
@@ -124,6 +118,7 @@ final class NodeCampaign {
     private synchronized void add(NodeSchedule.Outcome o, boolean isFailure) {
         schedules++;
         steps += o.steps();
+        metAllDemands += o.metAllDemands() ? 1 : 0;
         completedCalls += o.completedCalls();
         stops += o.stops().isEmpty() ? 0 : 1;
         fingerprint += NodeRandom.mix(
@@ -135,22 +130,35 @@ final class NodeCampaign {
         if (schedules == maxSchedules / 2) {
             halfway = ProgressSample.now(schedules);
         }
-        if (printsProgress && System.nanoTime() - lastReport.nanos() >= PROGRESS_INTERVAL_NANOS) {
+        if (System.nanoTime() - lastReport.nanos() >= PROGRESS_INTERVAL_NANOS) {
             ProgressSample now = ProgressSample.now(schedules);
             System.out.printf(
                     Locale.ROOT,
-                    "  %d of %d schedules, %s lately, up to seed %d, violations: %d%n",
+                    "  %d of %d schedules, %s lately, violations: %d%n",
                     schedules,
                     maxSchedules,
                     now.rates(lastReport),
-                    next - 1,
                     failure == null ? 0 : 1);
             lastReport = now;
         }
     }
 
-    int reached(CoverageEvent h) {
-        return coverage.getOrDefault(h, 0);
+    /** Returns how many schedules have covered this. */
+    int reached(Object event) {
+        return coverage.getOrDefault(event, 0);
+    }
+
+    /** Returns those of the events that no schedule has covered. */
+    List<Object> missed(Object[]... events) {
+        return Stream.of(events)
+                .flatMap(Stream::of)
+                .filter(event -> reached(event) == 0)
+                .toList();
+    }
+
+    /** Returns the share of the schedules that needed no excuse. */
+    double shareUnderAllDemands() {
+        return (double) metAllDemands / schedules;
     }
 
     /** Returns the number of schedules in which a member stopped itself after detecting a problem. */
@@ -159,55 +167,43 @@ final class NodeCampaign {
     }
 
     String summary() {
-        StringBuilder reached = new StringBuilder();
-        for (CoverageEvent h : CoverageEvent.values()) {
-            reached.append(String.format(
-                    Locale.ROOT,
-                    "%s%s %.0f %%",
-                    reached.isEmpty() ? "" : ", ",
-                    h.text,
-                    100.0 * reached(h) / schedules));
-        }
+        String pairs = Stream.of(Activity.values())
+                .map(activity -> "\n  during " + activity + ": "
+                        + counts(NodeFault.values(), fault -> new Activity.Interruption(activity, fault)))
+                .collect(Collectors.joining());
         return String.format(
                 Locale.ROOT,
-                "%d schedules of whole nodes from seed %d on, %s, the second half of them %s, %d steps "
-                        + "and %d completed calls each; reached by: %s; fingerprint %016x; violations: %s",
+                "%d schedules of whole nodes, %s, the second half of them %s, %d steps "
+                        + "and %d completed calls each; fingerprint %016x; violations: %s%n"
+                        + "  under all demands: %.1f %%%n  excused: %s%n  reached: %s, %s%n  faults: %s%s",
                 schedules,
-                firstSeed,
                 end.rates(start),
                 end.rates(halfway),
                 steps / schedules,
                 completedCalls / schedules,
-                reached,
                 fingerprint,
-                failure == null ? "0" : "1, seed " + failure.seed() + " " + failure.violations());
+                failure == null ? "0" : "1, seed " + failure.seed() + " " + failure.violations(),
+                100 * shareUnderAllDemands(),
+                counts(Excuse.values(), excuse -> excuse),
+                counts(CoverageEvent.values(), event -> event),
+                counts(Activity.values(), activity -> activity),
+                counts(NodeFault.values(), fault -> fault),
+                pairs);
+    }
+
+    private <E> String counts(E[] all, Function<E, Object> event) {
+        return Stream.of(all)
+                .map(each -> each + " " + reached(event.apply(each)))
+                .collect(Collectors.joining(", "));
     }
 
     /** Prints the summary, and fails if a schedule had a violation, after printing its shrunk trace. */
-    void assertNoViolation(String name, LongFunction<NodeSchedule> schedule) {
-        System.out.println(name + ": " + summary());
+    void assertNoViolation() {
+        System.out.println(summary());
         if (failure != null) {
-            System.out.println(explain(failure, schedule));
+            System.out.println(explain(failure, NodeSchedule::new));
         }
         assertThat(failure).isNull();
-    }
-
-    /** Runs schedules of three voters with these workers. None may fail, and together they must reach every event. */
-    static <E extends Enum<E>> void assertWorkersReach(
-            Class<E> events,
-            int schedules,
-            int settlesOneIn,
-            BiFunction<SimulatedNodes, Set<E>, SimulatedWorkers> workers) {
-        Set<E> seen = EnumSet.noneOf(events);
-        NodeCampaign campaign = run(Long.getLong("simulation.seed", 1), schedules, seed -> {
-            var schedule = new NodeSchedule(seed, 3);
-            schedule.settlesOneIn = settlesOneIn;
-            schedule.nodes.workers = workers.apply(schedule.nodes, seen);
-            return schedule;
-        });
-        System.out.println("with " + events.getEnclosingClass().getSimpleName() + ": " + campaign.summary());
-        assertThat(campaign.failure).isNull();
-        assertThat(seen).containsExactlyInAnyOrder(events.getEnumConstants());
     }
 
     /** Shrinks the failing schedule and returns its trace. */
@@ -232,19 +228,5 @@ final class NodeCampaign {
         NodeSchedule s = schedule.apply(seed);
         s.skippedSteps.or(skippedSteps);
         return s;
-    }
-
-    /** Runs a long campaign. Arguments: schedules, first seed, voters, threads. */
-    public static void main(String[] args) {
-        int schedules = args.length > 0 ? Integer.parseInt(args[0]) : 100_000;
-        long first = args.length > 1 ? Long.parseLong(args[1]) : 1;
-        int voters = args.length > 2 ? Integer.parseInt(args[2]) : 3;
-        int threads = args.length > 3 ? Integer.parseInt(args[3]) : 1;
-        NodeCampaign c = run(first, schedules, threads, seed -> new NodeSchedule(seed, voters));
-        System.out.println(c.summary());
-        if (c.failure != null) {
-            System.out.println(explain(c.failure, seed -> new NodeSchedule(seed, voters)));
-            System.exit(1);
-        }
     }
 }

@@ -4,10 +4,11 @@ import static io.raftqueue.internal.engine.replica.Bodies.numbered;
 
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.OverloadedException;
+import io.raftqueue.StorageFullException;
 import io.raftqueue.internal.base.text.Causes;
 import io.raftqueue.internal.engine.replica.call.ClientSession;
 import io.raftqueue.internal.model.command.Command;
-import io.raftqueue.internal.model.command.MessageCodec;
+import io.raftqueue.internal.model.command.MessageBody;
 import io.raftqueue.internal.model.command.ReplicatedQueueStats;
 import io.raftqueue.internal.model.command.Result;
 import io.raftqueue.simulation.FifoChecker;
@@ -21,6 +22,7 @@ import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
 
 /** The clients of a {@link SimulatedNodes} cluster. Records their calls and results, and checks the guarantees. */
 final class NodeClients {
@@ -70,7 +72,13 @@ final class NodeClients {
      */
     void send(int client, SimulatedMember at, int queue, int bytes, long millis) {
         long value = nextValue++;
-        submit(client, at, queue, value, new Command.Send(QUEUES.get(queue), numbered(bytes, value)), millis);
+        submit(
+                client,
+                at,
+                queue,
+                value,
+                new Command.Send(QUEUES.get(queue), nodes.marked(numbered(bytes, value))),
+                millis);
     }
 
     void take(int client, SimulatedMember at) {
@@ -93,7 +101,8 @@ final class NodeClients {
     private void submit(int client, SimulatedMember at, int queue, long value, Command command, long millis) {
         CompletableFuture<Result> result = new CompletableFuture<>();
         int start = ClientSession.nonce(at.core.session.epoch());
-        SimulatedCall call = new SimulatedCall(client, at, at.incarnation(), start, queue, value, ++order, result);
+        SimulatedCall call =
+                new SimulatedCall(client, at, at.incarnation(), start, queue, value, ++order, nodes.now, result);
         calls.add(call);
         if (!call.take()) {
             sends.add(call);
@@ -161,17 +170,8 @@ final class NodeClients {
             history.sent(c.value(), c.called(), ++order);
         } else if (c.take() && found(result) == 0) {
             history.foundEmpty(c.called(), ++order);
-        } else if (result instanceof Result.Taken && c.at().isOff()) {
-            markUnknown(c); // the power or the disk failed before the body was read
-        } else if (result instanceof Result.Taken t && c.at().lacksBodyByDamage(t.bodyQueue(), t.firstBody())) {
-            markUnknown(c); // a take that finds the damage loses its message
-        } else if (result instanceof Result.Taken t && c.at().installedAt == nodes.now && isGone(c, t)) {
-            markUnknown(c); // a snapshot replaced the log before the body was read, which is reported to the caller
         } else if (result instanceof Result.Taken t) {
-            CommittedHistory.Taken taken = new CommittedHistory.Taken(c.queue(), t.firstId());
-            completedTakes.add(taken);
-            acknowledgedIndex = Math.max(acknowledgedIndex, nodes.committed.indexOfTake(taken));
-            takenMessages.add(new TakenMessage(c.queue(), body(c, t), c.called(), ++order));
+            onTaken(c, t, c.at().readBody(t.bodyQueue(), t.firstBody()));
         } else {
             nodes.reportViolation("answer: " + result + " to " + c);
         }
@@ -184,19 +184,26 @@ final class NodeClients {
                 : take instanceof Result.Refused r && r.reason() == Result.Refusal.NO_SUCH_QUEUE ? 0 : -1;
     }
 
-    private static boolean isGone(SimulatedCall c, Result.Taken t) {
-        return c.at().core.log.body(t.bodyQueue(), t.firstBody()) == null;
+    private void onTaken(SimulatedCall c, Result.Taken t, @Nullable MessageBody body) {
+        // The caller learns that a fault or an installed snapshot came before the body was read.
+        if (body == null && (c.at().explainsLostTake(c.calledAt()) || c.at().installedAt == nodes.now)) {
+            markUnknown(c);
+            return;
+        }
+        CommittedHistory.Taken taken = new CommittedHistory.Taken(c.queue(), t.firstId());
+        completedTakes.add(taken);
+        acknowledgedIndex = Math.max(acknowledgedIndex, nodes.committed.indexOfTake(taken));
+        takenMessages.add(new TakenMessage(c.queue(), valueOf(c, t, body), c.called(), ++order));
     }
 
-    private long body(SimulatedCall c, Result.Taken t) {
-        byte[] stored = c.at().core.log.body(t.bodyQueue(), t.firstBody());
+    private long valueOf(SimulatedCall c, Result.Taken t, @Nullable MessageBody stored) {
         Long value = nodes.committed.valueOf(c.queue(), t.firstId());
         if (stored == null) {
             nodes.reportViolation(
                     "body: message " + t.firstId() + " was taken at " + c.at().name + ", and its body is gone");
             return value == null ? -c.called() : value;
         }
-        long found = ByteBuffer.wrap(MessageCodec.decode(stored).payload()).getLong();
+        long found = ByteBuffer.wrap(stored.payload()).getLong();
         if (value != null && found != value) {
             nodes.reportViolation("body: message " + t.firstId() + " is " + value + ", but its body at " + c.at().name
                     + " is " + found);
@@ -206,7 +213,9 @@ final class NodeClients {
 
     private void onFailure(SimulatedCall c, Throwable cause) {
         nodes.log(() -> c + " fails: " + cause);
-        if (cause instanceof NoLeaderException || cause instanceof OverloadedException) {
+        if (cause instanceof NoLeaderException
+                || cause instanceof OverloadedException
+                || cause instanceof StorageFullException) {
             nodes.coverage.add(CoverageEvent.EXPIRED);
             reportedNotApplied.add(c);
         } else {

@@ -3,6 +3,7 @@ package io.raftqueue.internal.engine.replica;
 import io.raftqueue.internal.engine.net.PeerMessage;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 
 /** Delivers the messages of a {@link SimulatedNodes} cluster, with delays, reordering, duplication and loss. */
@@ -67,7 +68,12 @@ final class NodeDelivery {
 
     /** Delivers all in-flight messages in order, and the messages that they trigger, until the cluster is quiescent. */
     void deliverAll() {
-        for (int round = 0; round < 400; round++) {
+        deliverUntil(() -> false);
+    }
+
+    /** Like {@link #deliverAll}, but ends after the first round that meets the condition. */
+    void deliverUntil(BooleanSupplier done) {
+        for (int round = 0; round < 400 && !done.getAsBoolean(); round++) {
             boolean progressed = false;
             for (SimulatedMember m : List.copyOf(nodes.members)) {
                 for (int from = 0; from < nodes.members.size() && SimulatedNodes.isRunning(m); from++) {

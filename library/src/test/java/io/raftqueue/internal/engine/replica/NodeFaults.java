@@ -1,318 +1,215 @@
 package io.raftqueue.internal.engine.replica;
 
-import io.raftqueue.internal.engine.consensus.Configuration;
-import io.raftqueue.internal.engine.consensus.Member;
-import io.raftqueue.internal.engine.log.disk.SimulatedDisk.Fault;
-import io.raftqueue.internal.engine.net.PeerMessage.Admin;
+import java.util.List;
 import java.util.random.RandomGenerator;
 
-/** Injects the faults of a {@link NodeSchedule}. */
+/** Injects the faults that the plan of a {@link NodeSchedule} has drawn, and ends them at random. */
 final class NodeFaults {
-    private static final long CHANGE_TIMEOUT_NANOS = 5_000 * SimulatedNodes.MILLI;
-
+    final MemberFaults membership;
+    final DiskFaults disks;
     private final SimulatedNodes nodes;
+    private final NodeOracle oracle;
     private final RandomGenerator random;
-    private final NodeDelivery delivery;
-    private boolean wiped;
-    private long removalRequestedAt = -3_600_000 * SimulatedNodes.MILLI;
+    private final NodeTraffic traffic;
+    private final LeaderFaults leaders;
+    private final Rollouts rollouts;
 
-    NodeFaults(SimulatedNodes nodes, RandomGenerator random, NodeDelivery delivery) {
+    NodeFaults(SimulatedNodes nodes, NodeTraffic traffic) {
         this.nodes = nodes;
-        this.delivery = delivery;
-        this.random = random;
+        this.oracle = nodes.oracle;
+        this.random = nodes.random;
+        this.traffic = traffic;
+        this.leaders = new LeaderFaults(nodes, traffic.delivery);
+        this.disks = new DiskFaults(nodes, traffic);
+        this.membership = new MemberFaults(nodes, traffic);
+        this.rollouts = new Rollouts(nodes, traffic, membership);
     }
 
-    void inject(int roll) {
+    /** Injects a fault, ends one, or lets a member do some housekeeping early. */
+    void step() {
+        int roll = random.nextInt(100);
         SimulatedMember m = nodes.any();
-        if (roll < 16) {
-            if (!m.up) {
-                nodes.start(m);
-            } else if (random.nextInt(3) > 0) {
-                nodes.crash(m, random.nextBoolean());
-                breakLinks(m);
-            }
-        } else if (roll < 20) {
-            if (m.up) {
-                int in = 1 + random.nextInt(30);
-                m.disk.faultIn(in, in % 3 == 0 ? Fault.IO_ERROR : in % 3 == 1 ? Fault.NO_MEMORY : Fault.POWER_CUT);
-            }
-        } else if (roll < 30) {
-            partition();
-        } else if (roll < 40) {
-            nodes.network.heal();
-        } else if (roll < 60) {
-            if (SimulatedNodes.isRunning(m)) {
-                nodes.coverage.add(CoverageEvent.SNAPSHOT);
-                nodes.run(m, () -> m.core.snapshots.take());
-                m.dirty = true;
-            }
-        } else if (roll < 66) {
-            if (SimulatedNodes.isRunning(m)) {
-                m.diskTasks.add(m.core.log::reclaim);
-            }
-        } else if (roll < 82) {
-            membership();
-        } else if (roll < 90) {
-            int kind = random.nextInt(6);
-            if (kind == 0) {
-                isolateSuccessiveLeaders();
-            } else if (kind == 1) {
-                powerCutInBareMajority();
-            } else {
-                cutOffLeaderWithTail();
-            }
-        } else if (roll < 94) {
-            m.paused = !m.paused;
-            nodes.coverage.add(CoverageEvent.FROZEN);
-        } else if (roll < 97) {
-            if (m.leads() && SimulatedNodes.isRunning(m)) {
-                nodes.coverage.add(CoverageEvent.TRANSFER);
-                m.core.membership.reachability().transferLeadership(any -> true, m.now());
-            }
-        } else {
-            boolean full = random.nextBoolean();
-            m.disk.capacity(full ? 30_000 + random.nextInt(200_000) : Long.MAX_VALUE / 4);
-            if (full) {
-                nodes.coverage.add(CoverageEvent.DISK_FULL);
-            }
+        if (roll < 50) {
+            injectSeveral(m);
+        } else if (roll < 70) {
+            heal(1 + random.nextInt(3));
+        } else if (SimulatedNodes.isRunning(m) && roll < 94) {
+            nodes.coverage.add(CoverageEvent.SNAPSHOT);
+            nodes.run(m, () -> m.core.snapshots.take());
+            m.dirty = true;
+        } else if (SimulatedNodes.isRunning(m)) {
+            m.diskTasks.add(m.core.log::reclaim);
         }
     }
 
-    private void breakLinks(SimulatedMember gone) {
-        for (SimulatedMember o : nodes.members) {
-            if (SimulatedNodes.isRunning(o) && random.nextBoolean()) {
-                nodes.coverage.add(CoverageEvent.LINK_BROKE);
-                nodes.run(o, () -> o.task(() -> o.core.peerLost(gone.incarnation())));
-                o.dirty = true;
-            }
+    /** Injects a fault beside an activity of this member: into it, into the leader, or anywhere. */
+    void interrupt(SimulatedMember busy) {
+        inject(near(busy));
+    }
+
+    /** Troubles come together, so each fault may bring another. */
+    void injectSeveral(SimulatedMember first) {
+        inject(first);
+        while (random.nextInt(3) == 0 && nodes.violations.isEmpty()) {
+            inject(near(first));
         }
     }
 
-    private void partition() {
-        SimulatedMember a = nodes.any();
-        SimulatedMember b = nodes.any();
-        boolean oneWay = random.nextInt(4) == 0;
-        nodes.coverage.add(oneWay ? CoverageEvent.ONE_WAY : CoverageEvent.PARTITION);
-        for (SimulatedMember o : nodes.members) {
-            if (o != a && (o != b || random.nextInt(3) == 0)) {
-                nodes.network.cut(a.slot, o.slot);
-                if (!oneWay) {
-                    nodes.network.cut(o.slot, a.slot);
-                }
-            }
-        }
-        nodes.log(() -> "partition around " + a.name);
-    }
-
-    private void cutOffLeaderWithTail() {
-        for (SimulatedMember m : nodes.members) {
-            if (m.leads() && SimulatedNodes.isRunning(m)) {
-                nodes.clients.send(0, m);
-                nodes.clients.take(0, m);
-                nodes.run(m, m::flush);
-                if (m.up && random.nextBoolean()) {
-                    nodes.isolate(m);
-                } else if (m.up) {
-                    nodes.crash(m, random.nextBoolean());
-                    breakLinks(m);
-                }
-                return;
-            }
-        }
-    }
-
-    /**
-     * Isolates successive leaders with unreplicated entries and reconnects them later (Raft paper, figures 7 and 8), so
-     * that the logs diverge over many terms and old entries reappear.
-     */
-    private void isolateSuccessiveLeaders() {
-        nodes.coverage.add(CoverageEvent.DETHRONED);
-        SimulatedMember deposed = null;
-        for (int round = 2 + random.nextInt(3); round > 0; round--) {
-            SimulatedMember leader = null;
-            for (int i = 0; i < 12 && leader == null; i++) {
-                nodes.advance(100 + random.nextInt(300));
-                delivery.deliverAll();
-                nodes.processResults(); // callers read taken bodies immediately, not seconds later
-                leader = nodes.servingLeader();
-            }
-            if (leader == null) {
-                return;
-            }
-            SimulatedMember m = leader;
-            if (deposed != null && SimulatedNodes.isRunning(deposed) && random.nextBoolean()) {
-                attemptStaleRead(deposed, m);
-            }
-            deposed = m;
-            for (int i = 1 + random.nextInt(3); i > 0 && m.up; i--) {
-                nodes.clients.send(0, m, 0, random.nextBoolean() ? 8 : 1200, 120_000);
-                nodes.run(m, m::flush);
-            }
-            for (int i = random.nextInt(4); i > 0; i--) {
-                delivery.deliverOne();
-            }
-            nodes.network.heal();
-            if (m.up) {
-                nodes.isolate(m);
-            }
-        }
-        if (random.nextBoolean()) {
-            nodes.network.heal();
-        }
-    }
-
-    /** Writes to the new leader, then reads from a deposed leader that still believes that it leads. */
-    private void attemptStaleRead(SimulatedMember deposed, SimulatedMember leader) {
-        nodes.clients.send(0, leader, 0, 8, 120_000);
-        nodes.run(leader, leader::flush);
-        delivery.deliverAll();
-        nodes.processResults();
-        if (SimulatedNodes.isRunning(deposed)) {
-            nodes.clients.read(deposed);
-            nodes.run(deposed, deposed::flush);
-        }
-    }
-
-    /**
-     * Leaves a bare majority connected and cuts the power of one of its members during a write. The others then
-     * continue without it.
-     */
-    private void powerCutInBareMajority() {
+    private SimulatedMember near(SimulatedMember m) {
         SimulatedMember leader = nodes.servingLeader();
-        Configuration c = leader == null ? null : leader.core.consensus.configuration();
-        if (leader == null || c == null) {
+        int roll = random.nextInt(3);
+        return roll == 0 ? m : roll == 1 && leader != null ? leader : nodes.any();
+    }
+
+    private void inject(SimulatedMember m) {
+        List<NodeFault> kinds = oracle.plan.faults();
+        if (kinds.isEmpty() || m.retired) {
             return;
         }
-        nodes.coverage.add(CoverageEvent.THIN_MAJORITY);
-        nodes.network.heal();
-        int others = c.majority() - 1;
-        SimulatedMember victim = null;
+        NodeFault fault = kinds.get(random.nextInt(kinds.size()));
+        nodes.log(() -> "fault: " + fault + " at " + m.name);
+        Runnable record = oracle.prepareRecord(fault);
+        if (inject(fault, m)) {
+            record.run();
+        }
+    }
+
+    /** Returns whether the fault has happened. One that waits for a disk operation is recorded when it hits. */
+    private boolean inject(NodeFault fault, SimulatedMember m) {
+        return switch (fault) {
+            case KILL -> crash(m, false);
+            case POWER_CUT -> crash(m, true);
+            case GRACEFUL_SHUTDOWN -> shutDown(m);
+            case PAUSE -> pause(m);
+            case FULL_RESTART -> membership.restartAll();
+            case PARTITION -> partition(m);
+            case CONNECTION_RESET -> resetConnections(m);
+            case SLOW_LINK -> slowDownLink(m);
+            case CORRELATED_FAILURE -> failTogether(m, nodes.any());
+            case UNREPLICATED_TAIL -> random.nextInt(5) == 0 ? leaders.isolateSuccessive() : leaders.cutOffWithTail();
+            case POWER_CUT_IN_A_BARE_MAJORITY -> leaders.powerCutInBareMajority();
+            case LEADERSHIP_TRANSFER -> leaders.transfer();
+            case WRITE_ERROR -> disks.armWriteError(m);
+            case READ_ERROR -> disks.armReadError(m);
+            case SLOW_DISK -> disks.slowDown(m);
+            case FULL_DISK -> disks.fill(m);
+            case FLOOD -> disks.flood();
+            case DAMAGE -> disks.damage(m) || disks.damage(m) || disks.damage(m); // some kinds of files may be absent
+            case DAMAGE_AT_START -> disks.damageAtStart(m);
+            case WIPE -> membership.wipe(m);
+            case LOST_MACHINE -> membership.lose(m);
+            case JOIN -> membership.join(m);
+            case REMOVAL -> membership.remove(m);
+            case ROLLOUT -> rollouts.replace(m);
+        };
+    }
+
+    /** Ends each fault with a probability of one in this many, except for damage. */
+    void heal(int oneIn) {
+        endOutages(oneIn);
         for (SimulatedMember m : nodes.members) {
-            if (m != leader && SimulatedNodes.isRunning(m) && c.isVoter(m.incarnation()) && others > 0) {
-                others--;
-                victim = victim == null || random.nextBoolean() ? m : victim;
-            } else if (m != leader) {
-                nodes.isolate(m);
+            if (oracle.plan.freesDisks() && random.nextInt(2 * oneIn) == 0) {
+                m.disk.deleteForeignFiles();
             }
         }
-        if (victim == null) {
-            return;
-        }
-        victim.disk.faultIn(1 + random.nextInt(4), Fault.POWER_CUT);
-        nodes.clients.send(0, leader, 0, 8, 120_000);
-        nodes.run(leader, leader::flush);
-        delivery.deliverAll();
-        nodes.processResults();
-        nodes.network.heal();
-        if (leader.up) {
-            nodes.isolate(leader);
-        }
-        if (!victim.up && random.nextInt(4) > 0) {
-            nodes.start(victim);
-        }
-        runBriefly();
-    }
-
-    private void membership() {
-        if (nodes.promises != null && !wiped && wipe()) {
-            return;
-        }
-        if (!wiped && nodes.damage == null && random.nextInt(6) == 0 && wipe()) {
-            return;
-        }
-        SimulatedMember m = nodes.any();
-        SimulatedMember other = nodes.any();
-        if (!SimulatedNodes.isRunning(m) || m.core.membership.cluster().id() == null) {
-            return;
-        }
-        if (nodes.members.size() < SimulatedNodes.SLOTS - 1 && random.nextInt(3) == 0) {
-            nodes.coverage.add(CoverageEvent.JOINED);
-            nodes.join();
-            runBriefly();
-        } else if (mayRemove(other)) {
-            nodes.run(m, () -> m.requestChange(Admin.Kind.REMOVE, other.name, "", CHANGE_TIMEOUT_NANOS));
-            removalRequestedAt = nodes.now;
-            nodes.coverage.add(CoverageEvent.REMOVAL);
-            nodes.log(() -> m.name + " is asked to remove " + other.name);
-            runBriefly();
-        } else {
-            nodes.run(m, () -> m.requestChange(Admin.Kind.JOIN, other.name, other.address, CHANGE_TIMEOUT_NANOS));
+        if (random.nextInt(oneIn) == 0) {
+            membership.recallOne();
         }
     }
 
-    /** Runs a few rounds, so that the next fault hits in the middle of a membership change. */
-    private void runBriefly() {
-        int until = random.nextInt(8);
-        for (int i = 0; i < until; i++) {
-            nodes.advance(20 + random.nextInt(200));
-            delivery.deliverAll();
+    /** Like {@link #heal}, but frees no disk space. */
+    void endOutages(int oneIn) {
+        if (random.nextInt(oneIn) == 0) {
+            nodes.log(() -> "the network heals");
+            nodes.network.heal();
         }
-        if (random.nextInt(4) == 0) {
-            for (int i = random.nextInt(12); i > 0; i--) {
-                delivery.deliverOne();
-            }
-            SimulatedMember leader = nodes.servingLeader();
-            if (leader != null) {
-                nodes.isolate(leader);
+        for (SimulatedMember m : List.copyOf(nodes.members)) {
+            if (!m.retired && random.nextInt(oneIn) == 0) {
+                m.paused = false;
+                disks.speedUp(m);
+                nodes.network.speedUp(m.slot);
+                if (!m.up) {
+                    nodes.start(m);
+                }
             }
         }
     }
 
-    /** Returns whether the removal is safe, that is, a correct Raft implementation would keep its quorum. */
-    private boolean mayRemove(SimulatedMember other) {
-        for (SimulatedMember m : nodes.members) {
-            Configuration c = m.up ? m.core.consensus.configuration() : null;
-            if (c != null && (c.voters().size() < 3 || !c.voters().stream().allMatch(this::isUp))) {
-                return false;
-            }
-            if (!m.up) {
-                return false;
-            }
-        }
-        return other.up;
-    }
-
-    private boolean isUp(Member member) {
-        return nodes.members.stream().anyMatch(m -> m.up && m.incarnation().equals(member.incarnation()));
-    }
-
-    private boolean wipe() {
-        SimulatedMember victim = nodes.any();
-        Configuration c = victim.up ? victim.core.consensus.configuration() : null;
-        boolean removing = nodes.now - removalRequestedAt < 10_000 * SimulatedNodes.MILLI;
-        if (removing
-                || c == null
-                || !c.isVoter(victim.incarnation())
-                || c.voters().size() < 3) {
+    private boolean crash(SimulatedMember m, boolean powerCut) {
+        if (!m.up) {
             return false;
         }
-        for (SimulatedMember m : nodes.members) {
-            boolean same = m.up
-                    && c.equals(m.core.consensus.configuration())
-                    && m.core.consensus.configurationCommitted()
-                    && m.core.log.durableIndex() >= m.core.consensus.configurationIndex();
-            if (!same) {
-                return false;
-            }
-        }
-        wiped = true;
-        if (nodes.promises != null) {
-            damageLog(victim);
-            return true;
-        }
-        nodes.wipe(victim);
-        breakLinks(victim);
-        nodes.start(victim);
+        nodes.crash(m, powerCut);
+        nodes.breakSomeConnections(m);
         return true;
     }
 
-    /** The other faults hit the rejoin at random steps, and a power cut is aimed at its first ones. */
-    private void damageLog(SimulatedMember victim) {
-        nodes.crash(victim, false);
-        StartupDamage.values()[random.nextInt(StartupDamage.values().length)].apply(victim.disk);
-        victim.disk = victim.disk.killed(); // so that the damage outlasts a power cut
-        breakLinks(victim);
-        nodes.start(victim);
-        victim.disk.faultIn(random.nextInt(120), Fault.POWER_CUT);
+    private boolean shutDown(SimulatedMember m) {
+        if (SimulatedNodes.isRunning(m)) {
+            nodes.shutDown(m);
+        }
+        return m.shutdown != null;
+    }
+
+    private boolean pause(SimulatedMember m) {
+        m.paused = m.up;
+        if (m.paused && random.nextBoolean()) {
+            traffic.pass(1_000 + random.nextInt(6_000));
+            m.paused = false;
+        }
+        return m.up;
+    }
+
+    private boolean partition(SimulatedMember a) {
+        SimulatedMember spared = nodes.any();
+        boolean oneWay = random.nextInt(4) == 0;
+        nodes.coverage.add(oneWay ? CoverageEvent.ONE_WAY : CoverageEvent.PARTITION);
+        for (SimulatedMember other : nodes.members) {
+            if (other != a && (other != spared || random.nextInt(3) == 0)) {
+                nodes.network.cut(a.slot, other.slot);
+                if (!oneWay) {
+                    nodes.network.cut(other.slot, a.slot);
+                }
+            }
+        }
+        return true;
+    }
+
+    /** The member goes on running, and reconnects at once. */
+    private boolean resetConnections(SimulatedMember m) {
+        if (m.up) {
+            nodes.network.dropAllOf(m.slot);
+            nodes.breakSomeConnections(m);
+        }
+        return m.up;
+    }
+
+    /** Some messages of the backlog are sent at once, so that the member falls behind while it keeps storing entries. */
+    private boolean slowDownLink(SimulatedMember m) {
+        int messageBytes = oracle.plan.backlogMessageBytes();
+        nodes.network.inboundBytesPerSecond[m.slot] = (1L + random.nextInt(3)) * messageBytes;
+        for (int i = random.nextInt(12); i > 0; i--) {
+            SimulatedMember leader = nodes.servingLeader();
+            if (leader != null) {
+                var unused = traffic.queues.sendToBacklog(leader, messageBytes);
+                traffic.step(10);
+            }
+        }
+        return true;
+    }
+
+    /** The first member returns, so the cluster should survive, unless it has given up on that one in the meantime. */
+    private boolean failTogether(SimulatedMember first, SimulatedMember second) {
+        if (!first.up || first == second) {
+            return false;
+        }
+        first.paused = true;
+        traffic.pass(random.nextInt(4_000));
+        if (second.up) {
+            nodes.crash(second, true);
+        }
+        traffic.pass(random.nextInt(4_000));
+        first.paused = false;
+        return true;
     }
 }

@@ -120,7 +120,7 @@ record NodeMutant(String name, String row, @Nullable Mutant consensusMutant, Con
      * Creates a schedule in which a member that stops itself is not a violation. The others continue and are checked.
      */
     NodeSchedule schedule(long seed) {
-        NodeSchedule s = new NodeSchedule(seed, 3);
+        NodeSchedule s = new NodeSchedule(seed);
         s.nodes.toleratesStops = true;
         change.accept(s.nodes);
         return s;
@@ -128,7 +128,7 @@ record NodeMutant(String name, String row, @Nullable Mutant consensusMutant, Con
 
     /** Runs a campaign until a check fails, for at most {@code maxSchedules} schedules. Use it within {@link #call}. */
     NodeCampaign campaign(long firstSeed, int maxSchedules) {
-        return NodeCampaign.run(firstSeed, maxSchedules, NodeSchedule.Outcome::unsafe, this::schedule);
+        return NodeCampaign.run(firstSeed, maxSchedules, 1, NodeSchedule.Outcome::unsafe, this::schedule);
     }
 
     @Override

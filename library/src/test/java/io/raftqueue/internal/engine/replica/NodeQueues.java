@@ -2,13 +2,18 @@ package io.raftqueue.internal.engine.replica;
 
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.ReplicatedQueueStats;
+import io.raftqueue.internal.model.command.Result;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 
 /**
- * Exercises the short-lived queues of a {@link NodeSchedule}. They are purged, deleted and bounded, and their messages
+ * Exercises the backlog and the short-lived queues of a {@link NodeSchedule}. The latter are purged, deleted and bounded, and their messages
  * range from empty to several kilobytes and are taken in batches or returned. Ordering is checked on the other queues.
  */
 final class NodeQueues {
+    /** A queue whose messages stay long enough to be compacted, transferred and damaged. */
+    static final String BACKLOG = "backlog";
+
     private static final int QUEUES = 3;
     private static final int SIZES = 14;
     private static final int TIMEOUT_MILLIS = 120_000;
@@ -29,9 +34,13 @@ final class NodeQueues {
         String queue = "passing" + random.nextInt(QUEUES);
         int roll = random.nextInt(100);
         nodes.log(() -> "a client calls " + queue + " at " + at.name);
-        if (roll < 50) {
+        if (roll < 20) {
+            var unused = sendToBacklog(at, backlogSize());
+        } else if (roll < 24) {
+            var unused = takeFromBacklog(at, 1 + random.nextInt(3));
+        } else if (roll < 55) {
             clients.send(at, queue, size());
-        } else if (roll < 60) {
+        } else if (roll < 63) {
             clients.send(at, queue, size(), 0, size());
         } else if (roll < 90) {
             clients.take(at, queue, 1 + random.nextInt(4));
@@ -44,22 +53,47 @@ final class NodeQueues {
         }
     }
 
+    /** Returns a size that either fills segments, or leaves a few bytes in one for compaction. */
+    int backlogSize() {
+        return random.nextBoolean() ? nodes.oracle.plan.backlogMessageBytes() : random.nextInt(400);
+    }
+
+    CompletableFuture<Result> sendToBacklog(SimulatedMember at, int bytes) {
+        return clients.send(at, BACKLOG, bytes);
+    }
+
+    CompletableFuture<Result> takeFromBacklog(SimulatedMember at, int max) {
+        return clients.take(at, BACKLOG, max);
+    }
+
+    /** Sends a small message to a queue of its own, which nobody consumes before the end. */
+    CompletableFuture<Result> probe(SimulatedMember at) {
+        return clients.send(at, "probes", 0);
+    }
+
+    void stopReturning() {
+        clients.returnRatio = 0;
+    }
+
     private int size() {
         return random.nextInt(1 << random.nextInt(SIZES));
     }
 
     boolean allCallsCompleted(List<SimulatedMember> activeMembers) {
         clients.abandonCallsOutside(activeMembers);
-        return clients.waiting() == 0 && (nodes.workers == null || nodes.workers.answered(activeMembers));
+        return clients.waiting() == 0 && nodes.workers.stream().allMatch(each -> each.answered(activeMembers));
     }
 
     /** Returns whether the queues are empty, and takes from those that are not. */
     boolean drain(SimulatedMember leader, List<SimulatedMember> activeMembers) {
-        clients.returnRatio = 0;
-        boolean empty = nodes.workers == null || nodes.workers.drain(leader, activeMembers);
+        stopReturning();
+        boolean empty = true;
+        for (SimulatedWorkers workers : nodes.workers) {
+            empty &= workers.drain(leader, activeMembers);
+        }
         for (ReplicatedQueueStats queue : leader.core.stateWatcher.all()) {
             boolean others = NodeClients.QUEUES.contains(queue.name())
-                    || (nodes.workers != null && nodes.workers.owns(queue.name()));
+                    || nodes.workers.stream().anyMatch(each -> each.owns(queue.name()));
             if (queue.depth() > 0 && !others) {
                 empty = false;
                 clients.take(activeMembers.get(random.nextInt(activeMembers.size())), queue.name(), 100);
@@ -71,8 +105,6 @@ final class NodeQueues {
     void verify() {
         clients.requireCommitted(nodes.committed::hasNumber);
         clients.requireNothingLost();
-        if (nodes.workers != null) {
-            nodes.workers.verify();
-        }
+        nodes.workers.forEach(SimulatedWorkers::verify);
     }
 }

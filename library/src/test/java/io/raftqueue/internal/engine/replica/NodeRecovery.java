@@ -1,66 +1,202 @@
 package io.raftqueue.internal.engine.replica;
 
 import io.raftqueue.internal.engine.consensus.Configuration;
-import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
+import io.raftqueue.internal.engine.consensus.Member;
 import io.raftqueue.internal.model.command.ReplicatedQueueStats;
+import io.raftqueue.internal.model.health.HealthIssue;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.random.RandomGenerator;
 
 /**
- * The final phase of a {@link NodeSchedule}. It drains the queues, because a lost message would otherwise go
- * undetected.
+ * The final phase of a {@link NodeSchedule}. It drains the queues, because a lost message would otherwise go undetected: first
+ * on the disks as they are, and then with all faults healed.
  */
 final class NodeRecovery {
-    private static final int ROUNDS = 1200;
+    private static final long DRAIN_NANOS = 120_000 * SimulatedNodes.MILLI;
+    private static final long MEMBERSHIP_MILLIS = 150_000;
 
     private final SimulatedNodes nodes;
-    private final NodeDelivery delivery;
-    private final RandomGenerator random;
+    private final NodeOracle oracle;
+    private final NodeTraffic traffic;
+    private final NodeFaults faults;
     private final NodeQueues queues;
     private final List<SimulatedMember> activeMembers = new ArrayList<>();
 
-    NodeRecovery(SimulatedNodes nodes, NodeDelivery delivery, RandomGenerator random, NodeQueues queues) {
-        this.queues = queues;
+    NodeRecovery(SimulatedNodes nodes, NodeTraffic traffic, NodeFaults faults) {
         this.nodes = nodes;
-        this.delivery = delivery;
-        this.random = random;
+        this.oracle = nodes.oracle;
+        this.traffic = traffic;
+        this.faults = faults;
+        this.queues = traffic.queues;
     }
 
-    /**
-     * Heals all faults. Within two minutes all calls must complete, the queues must be empty and all members must
-     * agree.
-     */
-    void run() {
-        nodes.log(() -> "-- all faults end");
-        nodes.network.heal();
-        for (SimulatedMember m : nodes.members) {
-            m.disk.capacity(Long.MAX_VALUE / 4);
-            m.disk.faultIn(0, SimulatedDisk.Fault.POWER_CUT);
-            m.paused = false;
-            if (!m.up) {
-                nodes.start(m);
-            }
+    /** Returns whether the queues were drained, so that the histories are complete. */
+    boolean run() {
+        nodes.log(() -> "-- all outages end");
+        faults.endOutages(1);
+        Configuration committed = nodes.committed.configuration;
+        if (oracle.members.owners(committed.voters()).size() < committed.majority()) {
+            oracle.excuse(Excuse.MAJORITY_LOST);
+            return false;
         }
+        new FullDiskDrain(nodes, traffic).run();
+        nodes.log(() -> "-- all disks are enlarged");
+        for (SimulatedMember m : nodes.members) {
+            m.disk.deleteForeignFiles();
+            m.disk.capacity(Long.MAX_VALUE / 4);
+        }
+        var unused = traffic.within(
+                10_000,
+                () -> { // the last chance for the errors that wait for a member to catch up
+                    nodes.supervise();
+                    return nodes.members.stream().allMatch(m -> m.retired || oracle.custody.isCaughtUp(m));
+                });
+        faults.disks.disarm();
+        if (!converge() && !(undoExcusedDamage() && converge())) {
+            explainStuck();
+            return false;
+        }
+        awaitMembership();
+        if (nodes.violations.isEmpty() && converge()) {
+            new IdleClusterCheck(nodes, traffic.delivery).run(activeMembers);
+            activeMembers.forEach(this::requireNoIssues);
+            return true;
+        }
+        explainStuck();
+        return false;
+    }
+
+    /** Within two minutes all calls must complete, the queues must be empty and all members must agree. */
+    private boolean converge() {
         int emptied = 0;
-        for (int i = 0; i < ROUNDS && nodes.violations.isEmpty(); i++) {
+        for (long end = nodes.now + DRAIN_NANOS; nodes.now < end && nodes.violations.isEmpty(); ) {
+            nodes.supervise();
+            traffic.step(nodes.servingLeader() == null ? 250 : 100);
             SimulatedMember leader = nodes.servingLeader();
-            nodes.advance(leader == null ? 250 : 100);
-            delivery.deliverAll();
-            nodes.processResults();
-            leader = nodes.servingLeader();
             if (leader == null || !allCallsCompleted(leader)) {
                 continue;
             }
             if (emptied < 2 || !isEmpty(leader)) {
                 emptied = drain(leader) ? emptied + 1 : 0;
             } else if (agree(leader)) {
-                new IdleClusterCheck(nodes, delivery).run(activeMembers);
-                return;
+                return true;
             }
         }
-        if (nodes.violations.isEmpty()) {
-            nodes.reportViolation(describeStuck());
+        return false;
+    }
+
+    /**
+     * If damage has taken the last copy of a body or a majority of the logs, some member must say so. The bits are then restored,
+     * as after a fault of a cable, and everything must still be there.
+     */
+    private boolean undoExcusedDamage() {
+        FaultBudget budget = oracle.budget;
+        if (!nodes.violations.isEmpty() || !budget.hasMajority(m -> true)) {
+            return false;
+        } else if (!budget.hasMajority(budget::canStart)) {
+            oracle.excuse(Excuse.DAMAGE_WITHOUT_A_LEADER);
+        } else if (!budget.hasCopies(m -> true)) {
+            oracle.excuse(Excuse.LAST_COPY);
+            if (nodes.members.stream().noneMatch(this::reportsDamage) && anyFlips()) {
+                nodes.reportViolation("loss: no member reports the damage: " + nodes.describeMembers());
+            }
+        } else {
+            return false;
+        }
+        for (SimulatedMember m : nodes.members) {
+            if (!m.retired) {
+                nodes.crash(m, false);
+                m.disk.undoFlips();
+                oracle.custody.onDamaged(m);
+            }
+        }
+        return true;
+    }
+
+    private boolean anyFlips() {
+        return nodes.members.stream()
+                .anyMatch(m -> !m.retired && oracle.custody.view(m).hasDamage());
+    }
+
+    private boolean reportsDamage(SimulatedMember m) {
+        return nodes.coverage.contains(CoverageEvent.STOPPED_ON_DAMAGE)
+                || m.search != null
+                || (m.up
+                        && NodeHealthCheck.issuesOf(m).stream()
+                                .anyMatch(issue -> issue.kind().equals("damaged-files")));
+    }
+
+    private void explainStuck() {
+        if (!nodes.violations.isEmpty()) {
+            return;
+        }
+        if (oracle.members.isBlockedByUnforeseeableFailure()) {
+            oracle.excuse(Excuse.PENDING_CHANGE);
+        } else if (!oracle.budget.hasMajority(oracle.budget::canStart) && oracle.budget.hasMajority(m -> true)) {
+            oracle.excuse(Excuse.DAMAGE_WITHOUT_A_LEADER);
+        } else if (!oracle.budget.hasCopies(m -> true)) {
+            oracle.excuse(Excuse.LAST_COPY);
+        } else {
+            nodes.reportViolation(NodeSchedule.STUCK + "two minutes after all faults ended, "
+                    + nodes.clients.calls.size() + " calls are open or members differ: " + nodes.describeMembers());
+        }
+    }
+
+    /** Every instance must be a ready member again, unless it was removed and lacks the {@code voters} option, and the votes must be with those that run. */
+    private void awaitMembership() {
+        boolean settled = traffic.within(MEMBERSHIP_MILLIS, () -> {
+            nodes.supervise();
+            return hasFinalMembers(nodes.committed.configuration);
+        });
+        if (!settled && nodes.violations.isEmpty()) {
+            nodes.reportViolation(NodeSchedule.STUCK + "the members do not settle: " + nodes.describeMembers());
+        }
+    }
+
+    private boolean hasFinalMembers(Configuration committed) {
+        List<SimulatedMember> present = oracle.members.owners(committed.members());
+        int target = oracle.plan.voters();
+        for (SimulatedMember m : nodes.members) {
+            // A removal also cancels a join that is under way.
+            boolean returns = target > 0 && m.up && m.core.consensus.configuration() != null;
+            boolean expected = !m.retired && (returns || !faults.membership.dismissed.contains(m));
+            if (m.shutdown != null) {
+                return false;
+            }
+            if (present.contains(m) ? !NodeHealthCheck.isReady(m) : expected) {
+                return false;
+            }
+        }
+        if (target == 0) {
+            return present.stream().allMatch(m -> committed.isVoter(m.incarnation()));
+        }
+        for (Member member : committed.members()) {
+            boolean gone = oracle.custody.ownerOf(member) == null;
+            if (gone && !member.voter() && !oracle.members.isListed(member)) {
+                return false;
+            }
+            for (Member standby : committed.members()) {
+                SimulatedMember candidate = standby.voter() ? null : oracle.custody.ownerOf(standby);
+                if (candidate != null && member.voter() && oracle.members.maySwap(committed, member, standby)) {
+                    boolean yields = oracle.members.isListed(standby) && !oracle.members.isListed(member);
+                    if (gone || yields || committed.voters().size() < target) {
+                        return false;
+                    }
+                }
+            }
+        }
+        return committed.voters().size() <= target;
+    }
+
+    private void requireNoIssues(SimulatedMember m) {
+        List<String> gone = nodes.members.stream()
+                .filter(other -> !activeMembers.contains(other))
+                .map(other -> other.name)
+                .toList();
+        for (HealthIssue issue : NodeHealthCheck.issuesOf(m)) {
+            if (issue.subjects().isEmpty() || !gone.containsAll(issue.subjects())) {
+                nodes.reportViolation("health: " + m.name + " still reports: " + issue.description());
+            }
         }
     }
 
@@ -68,16 +204,18 @@ final class NodeRecovery {
         activeMembers.clear();
         Configuration c = leader.core.consensus.configuration();
         for (SimulatedMember m : nodes.members) {
-            if (m.up && c != null && c.member(m.incarnation()) != null) {
+            if (m.up && m.shutdown == null && c != null && c.member(m.incarnation()) != null) {
                 activeMembers.add(m);
             }
         }
         nodes.clients.abandonCallsOutside(activeMembers);
-        return nodes.clients.calls.isEmpty() && queues.allCallsCompleted(activeMembers);
+        return activeMembers.contains(leader)
+                && nodes.clients.calls.isEmpty()
+                && queues.allCallsCompleted(activeMembers);
     }
 
     private static boolean isEmpty(SimulatedMember leader) {
-        return leader.core.stateWatcher.all().stream().allMatch(queue -> queue.depth() == 0);
+        return leader.core.stateWatcher.all().stream().allMatch(queue -> queue.totalMessages() == 0);
     }
 
     /** Returns whether the queues are empty. Issues concurrent takes, one more than each queue should satisfy. */
@@ -88,22 +226,12 @@ final class NodeRecovery {
             long depth = stats == null ? 0 : stats.depth();
             empty &= depth == 0;
             for (long i = Math.min(depth, 8); i >= 0; i--) {
-                SimulatedMember at = depth == 0 ? leader : activeMembers.get(random.nextInt(activeMembers.size()));
+                SimulatedMember at =
+                        depth == 0 ? leader : activeMembers.get(nodes.random.nextInt(activeMembers.size()));
                 nodes.clients.takeWithoutTimeout(9, at, queue);
             }
         }
         return empty;
-    }
-
-    private String describeStuck() {
-        return NodeSchedule.STUCK + "two minutes after all faults ended, " + nodes.clients.calls.size()
-                + " calls are open or members differ: "
-                + nodes.members.stream()
-                        .filter(m -> m.up)
-                        .map(m -> m.name + " " + m.core.consensus.role() + "@"
-                                + m.core.consensus.term() + " commit "
-                                + m.core.consensus.commitIndex() + " last " + m.core.log.lastIndex())
-                        .toList();
     }
 
     private boolean agree(SimulatedMember leader) {

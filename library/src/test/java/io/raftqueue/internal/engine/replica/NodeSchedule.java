@@ -1,14 +1,16 @@
 package io.raftqueue.internal.engine.replica;
 
-import io.raftqueue.internal.engine.consensus.EngineAssignment;
+import io.raftqueue.internal.engine.consensus.MixedEngines;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.IntFunction;
 
 /**
- * One seeded random run of a cluster of real cores. Unlike the consensus schedules, which use small models, it runs the
- * production log, state machine, sessions, forwarding, membership and snapshot transfer.
+ * One seeded random run of a cluster of real cores, with the production log, state machine, sessions, admission, membership,
+ * repair and shutdown. It follows the {@link NodePlan} of its seed, {@link NodeFaults} interrupts it, and {@link NodeOracle}
+ * judges it: always, in each {@link QuietPeriod}, and in the {@link NodeRecovery} at the end.
  */
 final class NodeSchedule {
     /**
@@ -22,11 +24,16 @@ final class NodeSchedule {
             List<String> stops,
             int steps,
             int completedCalls,
-            Set<CoverageEvent> coverage,
+            Set<Object> coverage,
             long fingerprint) {
         /** Returns whether a safety check failed. A stopped member or a stuck cluster does not count. */
         boolean unsafe() {
             return violations.stream().anyMatch(v -> !v.startsWith(STUCK) && !v.startsWith(STOPPED));
+        }
+
+        /** Returns whether it has ended under all demands. */
+        boolean metAllDemands() {
+            return violations.isEmpty() && coverage.stream().noneMatch(Excuse.class::isInstance);
         }
     }
 
@@ -34,78 +41,68 @@ final class NodeSchedule {
     static final String STOPPED = "a member stopped: ";
     static final int STEPS = 420;
     private static final int CLIENTS = 4;
-    /** One in this many schedules has intercontinental latency. */
-    private static final int HIGH_LATENCY_ONE_IN = 8;
+    /** How many members can ever be created, which is as many as a cluster can have. */
+    static final int SLOTS = 16;
 
-    private static final int MAX_LATENCY_MILLIS = 150;
+    /** Some outlast the product's timers of 30 and 60 s. */
+    private static final int[] QUIET_SECONDS = {2, 2, 5, 5, 5, 15, 40, 70};
 
     final SimulatedNodes nodes;
+    final NodePlan plan;
+
     /** The steps to skip: see {@link NodeShrinker}. */
     final BitSet skippedSteps = new BitSet();
 
-    /**
-     * After one in this many steps, time passes and all messages arrive; 0 for never. Work that takes many round trips then
-     * happens among the faults, and not only after them.
-     */
-    int settlesOneIn;
-
     private final long seed;
-    private final int voters;
     private final NodeRandom random;
-    private final NodeDelivery delivery;
+    private final NodeOracle oracle;
+    private final NodeTraffic traffic;
     private final NodeFaults faults;
-    private final NodeQueues queues;
+    private final ReadinessCheck readiness;
     private int steps;
 
-    NodeSchedule(long seed, int voters) {
+    NodeSchedule(long seed) {
+        this(seed, MixedEngines::new);
+    }
+
+    /** @param mixes returns what records the elections of a cluster with mixed engines, for its number of members */
+    NodeSchedule(long seed, IntFunction<MixedEngines> mixes) {
         this.seed = seed;
-        this.voters = voters;
-        this.nodes = new SimulatedNodes(seed);
-        nodes.committed.checkInvariants();
+        this.plan = NodePlan.of(seed);
+        this.nodes = new SimulatedNodes(seed, SLOTS);
         this.random = nodes.random;
-        this.delivery = new NodeDelivery(nodes, random);
-        nodes.network.oneWayNanos = random.nextInt(HIGH_LATENCY_ONE_IN) == 0
-                ? random.nextInt(MAX_LATENCY_MILLIS) * SimulatedNodes.MILLI
-                : 0;
-        this.faults = new NodeFaults(nodes, random, delivery);
-        this.queues = new NodeQueues(nodes, random);
+        this.oracle = new NodeOracle(nodes, plan);
+        nodes.oracle = oracle;
+        nodes.promises = new Promises(nodes);
+        nodes.admission = true;
+        nodes.logOptions = plan.logOptions();
+        nodes.newDisk = () -> plan.newDisk(random);
+        nodes.network.oneWayNanos = plan.latencyMillis() * SimulatedNodes.MILLI;
+        if (plan.mixedEngines()) {
+            nodes.engines = mixes.apply(plan.members()).of(seed);
+        }
+        plan.workloads().forEach(workload -> nodes.workers.add(workload.factory.apply(nodes)));
+        this.traffic = new NodeTraffic(nodes);
+        this.faults = new NodeFaults(nodes, traffic);
+        this.readiness = new ReadinessCheck(nodes);
+        nodes.onTick = readiness::onTick;
     }
 
     Outcome run() {
+        nodes.log(plan::toString);
+        boolean drained = false;
         try {
-            nodes.bootstrap(voters);
-            nodes.members.forEach(m -> m.clockRate = 0.9 + random.nextInt(21) / 100.0);
-            awaitLeader();
-            if (nodes.damage != null) {
-                nodes.damage.prepare(delivery);
+            if (start()) {
+                runSteps();
             }
-            int configurations = nodes.committed.configurations;
-            for (int i = 0; i < STEPS && nodes.violations.isEmpty(); i++) {
-                random.step(i);
-                if (!skippedSteps.get(i)) {
-                    steps++;
-                    step(i);
-                    if (settlesOneIn > 0 && random.nextInt(settlesOneIn) == 0) {
-                        nodes.advance(100);
-                        delivery.deliverAll();
-                    }
-                    nodes.processResults();
-                }
-            }
-            random.step(STEPS);
-            if (nodes.committed.configurations > configurations) {
-                nodes.coverage.add(CoverageEvent.MEMBERSHIP_CHANGE);
-            }
-            if (nodes.violations.isEmpty()) {
-                new NodeRecovery(nodes, delivery, random, queues).run();
-            }
+            drained = nodes.violations.isEmpty() && new NodeRecovery(nodes, traffic, faults).run();
         } catch (RuntimeException e) {
             nodes.reportViolation(STOPPED + e);
             nodes.log(() -> Arrays.toString(e.getStackTrace()));
         }
-        if (nodes.violations.isEmpty()) {
+        if (drained && nodes.violations.isEmpty()) {
             nodes.clients.verify();
-            queues.verify();
+            traffic.queues.verify();
         }
         return new Outcome(
                 seed,
@@ -115,6 +112,65 @@ final class NodeSchedule {
                 nodes.clients.completed,
                 Set.copyOf(nodes.coverage),
                 fingerprint());
+    }
+
+    /** Forms the cluster, and gives most clusters sealed files and a snapshot before the first step. */
+    private boolean start() {
+        faults.membership.bootstrap();
+        if (!traffic.within(40_000, () -> nodes.members.stream().allMatch(NodeHealthCheck::isReady))) {
+            nodes.reportViolation(STUCK + "the cluster does not form: " + nodes.describeMembers());
+            return false;
+        }
+        for (int i = 12 * random.nextInt(4); i > 0; i--) {
+            var unused = traffic.queues.sendToBacklog(nodes.any(), traffic.queues.backlogSize());
+            traffic.step(100);
+        }
+        for (SimulatedMember m : nodes.members) {
+            if (m.up && random.nextInt(4) > 0) {
+                nodes.run(m, () -> m.core.snapshots.take());
+            }
+        }
+        return true;
+    }
+
+    private void runSteps() {
+        int configurations = nodes.committed.configurations;
+        for (int i = 0; i < STEPS && nodes.violations.isEmpty(); i++) {
+            random.step(i);
+            if (!skippedSteps.get(i)) {
+                steps++;
+                step(i);
+                if (plan.settlesOneIn() > 0 && random.nextInt(plan.settlesOneIn()) == 0) {
+                    nodes.advance(100);
+                    traffic.delivery.deliverUntil(() -> oracle.busy != null);
+                }
+                nodes.processResults();
+                interruptActivity();
+            }
+        }
+        random.step(STEPS);
+        if (nodes.violations.isEmpty()) {
+            faults.injectSeveral(nodes.any());
+            pause();
+        }
+        if (nodes.committed.configurations > configurations) {
+            nodes.coverage.add(CoverageEvent.MEMBERSHIP_CHANGE);
+        }
+    }
+
+    /** Most activities are too short for a fault at a random step to hit them. */
+    private void interruptActivity() {
+        SimulatedMember busy = oracle.busy;
+        if (busy != null && random.nextInt(3) == 0) {
+            faults.interrupt(busy);
+        }
+        oracle.busy = null;
+    }
+
+    /** Stops injecting, and heals only some of the faults. A write error that waits for its operation may still hit. */
+    private void pause() {
+        faults.heal(2 + random.nextInt(3));
+        new QuietPeriod(nodes, traffic).run(1_000L * QUIET_SECONDS[random.nextInt(QUIET_SECONDS.length)]);
     }
 
     private long fingerprint() {
@@ -127,31 +183,20 @@ final class NodeSchedule {
         return fingerprint;
     }
 
-    /** Runs until a leader is serving. */
-    private void awaitLeader() {
-        for (int i = 0; i < 200; i++) {
-            nodes.advance(200);
-            delivery.deliverAll();
-            if (nodes.servingLeader() != null) {
-                return;
-            }
-        }
-        nodes.reportViolation(STUCK + "no leader at the beginning");
-    }
-
     private void step(int number) {
         nodes.log(() -> "-- step " + number);
-        if (nodes.damage != null) {
-            nodes.damage.step();
-        }
         int roll = random.nextInt(1000);
-        if (nodes.workers != null && roll >= 720 && roll < 920) {
-            SimulatedMember m = nodes.any();
-            if (SimulatedNodes.isRunning(m) && m.core.membership.cluster().id() != null) {
-                nodes.workers.call(m);
+        if (!nodes.workers.isEmpty() && roll >= 720 && roll < 880 && random.nextInt(4) > 0) {
+            for (SimulatedWorkers workers : nodes.workers) {
+                SimulatedMember m = nodes.any();
+                if (NodeTraffic.acceptsCalls(m)) {
+                    workers.call(m);
+                }
             }
+        } else if (roll < 30) {
+            faults.step();
         } else if (roll < 560) {
-            delivery.deliverOne();
+            traffic.delivery.deliverOne();
         } else if (roll < 640) {
             SimulatedMember m = nodes.any();
             if (SimulatedNodes.isRunning(m)) {
@@ -167,8 +212,8 @@ final class NodeSchedule {
             client();
         } else if (roll < 920) {
             SimulatedMember m = nodes.any();
-            if (SimulatedNodes.isRunning(m) && m.core.membership.cluster().id() != null) {
-                queues.call(m);
+            if (NodeTraffic.acceptsCalls(m)) {
+                traffic.queues.call(m);
             }
         } else if (roll < 925) {
             nodes.clients.cancelOne();
@@ -177,8 +222,10 @@ final class NodeSchedule {
             if (SimulatedNodes.isRunning(m)) {
                 nodes.clients.read(m);
             }
+        } else if (roll < 944) {
+            pause();
         } else {
-            faults.inject(random.nextInt(100));
+            faults.step();
         }
     }
 
@@ -186,9 +233,7 @@ final class NodeSchedule {
         int client = random.nextInt(CLIENTS);
         boolean busy = nodes.clients.calls.stream().anyMatch(c -> c.client() == client);
         SimulatedMember m = nodes.any();
-        if ((busy && client > 0)
-                || !SimulatedNodes.isRunning(m)
-                || m.core.membership.cluster().id() == null) {
+        if ((busy && client > 0) || !NodeTraffic.acceptsCalls(m)) {
             return; // client 0 does not wait for responses
         }
         if (random.nextInt(5) < 3) {
@@ -199,10 +244,5 @@ final class NodeSchedule {
         if (random.nextBoolean()) {
             nodes.run(m, m::flush);
         }
-    }
-
-    NodeSchedule on(EngineAssignment engines) {
-        nodes.engines = engines;
-        return this;
     }
 }

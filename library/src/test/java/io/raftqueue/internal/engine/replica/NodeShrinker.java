@@ -9,7 +9,7 @@ import java.util.function.Function;
  * unchanged.
  */
 final class NodeShrinker {
-    private static final int MAX_RUNS = 3_000;
+    private static final int MAX_RUNS = 600;
 
     private final Function<BitSet, NodeSchedule> schedule;
     private final String kind;

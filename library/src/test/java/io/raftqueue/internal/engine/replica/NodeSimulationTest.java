@@ -2,124 +2,145 @@ package io.raftqueue.internal.engine.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftqueue.internal.engine.consensus.EngineAssignment;
 import io.raftqueue.internal.engine.consensus.MixedEngines;
-import io.raftqueue.internal.engine.consensus.SimulatedEngine;
+import io.raftqueue.internal.engine.replica.NodePlan.Workload;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.LongFunction;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Runs seeded, single-threaded simulations of whole nodes: the production consensus, log, state machine, sessions,
- * forwarding, membership and snapshot transfer on simulated disks, networks and clocks.
+ * Runs seeded, single-threaded simulations of whole nodes. TESTS.md says what they simulate, demand and excuse.
  *
- * <p>{@code -Dsimulation.nodes.schedules=} and {@code -Dsimulation.nodes.five=} set the number of schedules with three
- * and five voters, {@code -Dsimulation.seed=} the first seed and {@code -Dsimulation.threads=} the parallelism.
- * {@code -Dsimulation.nodes.replay=} prints the trace of one seed.
+ * <p>{@code -Dsimulation.nodes.schedules=} sets the length of the campaign, {@code -Dsimulation.seed=} its first seed and
+ * {@code -Dsimulation.threads=} the parallelism. {@code -Dsimulation.nodes.replay=} prints the trace of one seed.
  */
 @Tag("deterministic")
 class NodeSimulationTest {
-    private static final int SCHEDULES = Integer.getInteger("simulation.nodes.schedules", 50);
-    private static final int FIVE_NODE_SCHEDULES =
-            Integer.getInteger("simulation.nodes.five", Math.max(1, SCHEDULES / 4));
     private static final long FIRST_SEED = Long.getLong("simulation.seed", 1);
     private static final int THREADS = Integer.getInteger("simulation.threads", 1);
-    /** With fewer schedules, coverage ratios are not meaningful. */
-    private static final int MIN_SCHEDULES_FOR_COVERAGE = 50;
 
-    private static final int MIN_SCHEDULES_FOR_EVERY_MIX = 200;
+    /** A campaign of this length must reach every event and every interruption. */
+    private static final int LONG_CAMPAIGN = 3_000;
 
-    private static int schedules(int voters) {
-        return voters == 3 ? SCHEDULES : FIVE_NODE_SCHEDULES;
+    @Test
+    void aFewSchedulesUpholdAllGuarantees() {
+        runFirst(8, FIRST_SEED, plan -> true).assertNoViolation();
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {3, 5})
-    void nodesUpholdGuarantees(int voters) {
-        assertGuarantees("direct", voters, seed -> SimulatedEngine.DIRECT);
-    }
-
-    @ParameterizedTest
-    @ValueSource(ints = {3, 5})
+    /** Large clusters and redrives take most of a campaign's time, so without them the gate can afford every kind of fault. */
+    @Test
     @Tag("gate")
-    void nodesUpholdGuaranteesBesideOlderReleases(int voters) {
-        var mixes = new MixedEngines(voters);
-        assertGuarantees("mixed", voters, mixes::of);
-        if (schedules(voters) >= MIN_SCHEDULES_FOR_EVERY_MIX) {
-            mixes.assertEveryMixElectedBoth();
-        }
+    void smallClustersUpholdAllGuarantees() {
+        NodeCampaign campaign = runFirst(
+                45, 10, plan -> plan.members() <= 4 && !plan.workloads().contains(Workload.REDRIVES));
+
+        campaign.assertNoViolation();
+        assertCoversBasics(campaign);
     }
 
     @Test
-    @Tag("gate")
-    void nodesUpholdGuaranteesWithDamagedFiles() {
-        var repairs = new AtomicInteger();
-        LongFunction<NodeSchedule> schedule = seed -> {
-            var damaged = new NodeSchedule(seed, 3);
-            damaged.settlesOneIn = 4;
-            damaged.nodes.damage = new NodeDamage(damaged.nodes, repairs);
-            return damaged;
-        };
-        NodeCampaign c = NodeCampaign.run(FIRST_SEED, SCHEDULES / 4, THREADS, schedule);
-        c.assertNoViolation(repairs + " repairs", schedule);
-        assertThat(repairs).hasValueGreaterThanOrEqualTo(SCHEDULES / 8);
-    }
+    @EnabledIfSystemProperty(named = "simulation.nodes.schedules", matches = "\\d+")
+    void aCampaignUpholdsAllGuarantees() {
+        Map<Integer, MixedEngines> mixes = new ConcurrentHashMap<>();
+        NodeCampaign campaign = NodeCampaign.run(
+                FIRST_SEED,
+                Integer.getInteger("simulation.nodes.schedules"),
+                THREADS,
+                seed -> new NodeSchedule(seed, members -> mixes.computeIfAbsent(members, MixedEngines::new)));
 
-    private static void assertGuarantees(String name, int voters, LongFunction<EngineAssignment> engines) {
-        int schedules = schedules(voters);
-        if (schedules == 0) {
-            return;
-        }
-        LongFunction<NodeSchedule> schedule = seed -> new NodeSchedule(seed, voters).on(engines.apply(seed));
-        NodeCampaign c = NodeCampaign.run(FIRST_SEED, schedules, THREADS, schedule);
-        c.assertNoViolation(name + ", " + voters + " voters", schedule);
-        if (schedules >= MIN_SCHEDULES_FOR_COVERAGE) {
-            assertThat(c.reached(CoverageEvent.TAIL_AT_ELECTION)).isGreaterThanOrEqualTo(schedules / 5);
-            assertThat(c.reached(CoverageEvent.MEMBERSHIP_CHANGE)).isGreaterThanOrEqualTo(schedules / 10);
-            assertThat(c.reached(CoverageEvent.SNAPSHOT_INSTALL)).isGreaterThanOrEqualTo(schedules / 10);
-            for (CoverageEvent h : CoverageEvent.values()) {
-                assertThat(c.reached(h)).as(h.text).isPositive();
+        campaign.assertNoViolation();
+        if (campaign.schedules >= LONG_CAMPAIGN) {
+            assertCoversBasics(campaign);
+            assertThat(campaign.shareUnderAllDemands()).isGreaterThan(0.8);
+            assertThat(campaign.missed(CoverageEvent.values(), Activity.Interruption.all()))
+                    .isEmpty();
+            for (Workload workload : Workload.values()) {
+                assertThat(campaign.missed(workload.events())).isEmpty();
             }
+            mixes.get(3).assertEveryMixElectedBoth();
+            mixes.get(5).assertEveryMixElectedBoth();
         }
     }
 
-    @Test
-    @Tag("gate")
-    void membersWithDamagedLogsForgetNothing() {
-        NodeCampaign c =
-                NodeCampaign.run(FIRST_SEED, Math.max(1, SCHEDULES / 4), THREADS, NodeSimulationTest::withDamage);
-        c.assertNoViolation("with damaged logs", NodeSimulationTest::withDamage);
+    private static void assertCoversBasics(NodeCampaign campaign) {
+        assertThat(campaign.shareUnderAllDemands()).isGreaterThan(2.0 / 3);
+        assertThat(campaign.reached(CoverageEvent.TAIL_AT_ELECTION)).isGreaterThan(campaign.schedules / 5);
+        assertThat(campaign.reached(CoverageEvent.MEMBERSHIP_CHANGE)).isGreaterThan(campaign.schedules / 10);
+        assertThat(campaign.reached(CoverageEvent.SNAPSHOT_INSTALL)).isGreaterThan(campaign.schedules / 10);
+        assertThat(campaign.reached(CoverageEvent.REPAIRED)).isGreaterThan(campaign.schedules / 8);
+        assertThat(campaign.missed(Activity.values(), NodeFault.values())).isEmpty();
     }
 
-    private static NodeSchedule withDamage(long seed) {
-        NodeSchedule schedule = new NodeSchedule(seed, seed % 4 == 0 ? 5 : 3);
-        schedule.nodes.promises = new Promises(schedule.nodes);
-        schedule.settlesOneIn = 10;
-        return schedule;
+    /** Runs the first seeds, from this one on, whose plans are wanted. */
+    private static NodeCampaign runFirst(int schedules, long firstSeed, Predicate<NodePlan> wanted) {
+        long[] seeds = LongStream.iterate(firstSeed, seed -> seed + 1)
+                .filter(seed -> wanted.test(NodePlan.of(seed)))
+                .limit(schedules)
+                .toArray();
+        return NodeCampaign.run(0, schedules, THREADS, i -> new NodeSchedule(seeds[(int) i]));
+    }
+
+    /** {@code SimulationMutantsTest} plants defects for this test and the next two. */
+    @Test
+    @Tag("campaign")
+    void redrivesReachTheirLimits() {
+        assertReachesItsEvents(Workload.REDRIVES, 60);
+    }
+
+    @Test
+    @Tag("campaign")
+    void topicsReachTheirEvents() {
+        assertReachesItsEvents(Workload.TOPICS, 10);
+    }
+
+    @Test
+    @Tag("campaign")
+    void outcomesReachTheirEvents() {
+        assertReachesItsEvents(Workload.OUTCOMES, 20);
+    }
+
+    private static void assertReachesItsEvents(Workload workload, int schedules) {
+        NodeCampaign campaign = runFirst(schedules, 1, plan -> plan.workloads().contains(workload));
+
+        assertThat(campaign.failure).isNull();
+        assertThat(campaign.missed(workload.events())).isEmpty();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void everyExcuseIsASentenceOfTheManual(Excuse excuse) throws IOException {
+        String page = Files.readString(Path.of("..", excuse.page));
+
+        assertThat(page.replaceAll("\\s+", " ")).contains(excuse.sentence);
+        assertThat(Files.readString(Path.of("../.github/TESTS.md"))).contains("`" + excuse + "`");
     }
 
     @Test
     void sameSeedProducesSameHistory() {
-        for (long seed = 1; seed <= 5; seed++) {
-            assertThat(new NodeSchedule(seed, 3).run()).isEqualTo(new NodeSchedule(seed, 3).run());
+        for (long seed = 2; seed <= 3; seed++) {
+            assertThat(new NodeSchedule(seed).run()).isEqualTo(new NodeSchedule(seed).run());
         }
     }
 
     @Test
     void missingFsyncIsDetected() {
-        NodeCampaign c = NodeCampaign.run(FIRST_SEED, 2000, seed -> {
-            NodeSchedule s = new NodeSchedule(seed, 3);
-            s.nodes.fsync = false;
-            return s;
+        NodeCampaign campaign = NodeCampaign.run(FIRST_SEED, 2000, 1, NodeSchedule.Outcome::unsafe, seed -> {
+            var schedule = new NodeSchedule(seed);
+            schedule.nodes.fsync = false;
+            return schedule;
         });
-        System.out.println("without fsync: " + c.summary());
-        assertThat(c.failure).isNotNull();
+
+        assertThat(campaign.failure).isNotNull();
     }
 
     @Test
@@ -147,7 +168,6 @@ class NodeSimulationTest {
     @EnabledIfSystemProperty(named = "simulation.nodes.replay", matches = "\\d+")
     void replayOneSeed() {
         long seed = Long.getLong("simulation.nodes.replay");
-        int voters = Integer.getInteger("simulation.nodes.voters", 3);
-        System.out.println(NodeCampaign.trace(new NodeSchedule(seed, voters)));
+        System.out.println(NodeCampaign.trace(new NodeSchedule(seed)));
     }
 }

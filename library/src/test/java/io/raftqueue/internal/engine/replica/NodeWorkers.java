@@ -8,7 +8,6 @@ import io.raftqueue.internal.model.command.DeliveryCommand;
 import io.raftqueue.internal.model.command.DeliveryCommand.Delivery;
 import io.raftqueue.internal.model.command.DeliveryCommand.NackType;
 import io.raftqueue.internal.model.command.MessageBody;
-import io.raftqueue.internal.model.command.MessageCodec;
 import io.raftqueue.internal.model.command.ReplicatedQueueStats;
 import io.raftqueue.internal.model.command.Result;
 import io.raftqueue.internal.model.command.Setting;
@@ -30,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * the log.
  */
 final class NodeWorkers extends CommandWorkers {
-    static final String QUEUE = "jobs";
+    static final String QUEUE = "tasks";
     private static final int MAX_DELIVERIES = 4;
     private static final int SIZES = 13;
     /** The maximum clock rate of any member. */
@@ -38,21 +37,11 @@ final class NodeWorkers extends CommandWorkers {
     /** The leader expires due leases within this time. */
     private static final long MAX_EXPIRY_DELAY_MILLIS = 2_000;
 
-    /** Worker statistics accumulated over many schedules. */
-    static final class Tally {
-        long acked;
-        /** Redeliveries for any reason. */
-        long redeliveries;
-        /** Redeliveries after a lease expired without an ack or nack. */
-        long expired;
-        /** Bodies that a leader rewrote. */
-        long rewritten;
-
-        @Override
-        public String toString() {
-            return acked + " acknowledged, " + redeliveries + " redelivered, " + expired
-                    + " of them after lease expiry, " + rewritten + " bodies rewritten";
-        }
+    /** What the schedules must reach to prove anything. */
+    enum Event {
+        /** A lease expired without an ack or nack, and its message was redelivered. */
+        EXPIRED,
+        REWRITTEN
     }
 
     /** A delivery that a worker holds. */
@@ -61,7 +50,6 @@ final class NodeWorkers extends CommandWorkers {
     /** A redelivery of a message whose holder sent no ack or nack. */
     private record Redelivery(Delivery expired, long at) {}
 
-    private final Tally tally;
     private final CommittedDeliveries model;
     private final List<Held> held = new ArrayList<>();
     /** The IDs of messages whose ack succeeded. */
@@ -75,14 +63,13 @@ final class NodeWorkers extends CommandWorkers {
     private long nextValue = 1;
     private long drainStartedAt;
 
-    NodeWorkers(SimulatedNodes nodes, Tally tally) {
+    NodeWorkers(SimulatedNodes nodes) {
         super(nodes);
-        this.tally = tally;
         model = new CommittedDeliveries(
                 QUEUE,
                 nodes::reportViolation,
                 (job, expired) -> redeliveries.add(new Redelivery(new Delivery(job.id, expired), nodes.now)));
-        nodes.committed.listener = model;
+        nodes.committed.listeners.add(model);
     }
 
     static long value(MessageBody body) {
@@ -141,7 +128,9 @@ final class NodeWorkers extends CommandWorkers {
         for (StoredMessage message : at.core.state().messages(QUEUE, states, 0, 1)) {
             Job job = model.job(message.id());
             if (edit && job != null) {
-                submit(at, new DeliveryCommand.RequeueEdited(QUEUE, message.id(), numbered(64, job.value)));
+                submit(
+                        at,
+                        new DeliveryCommand.RequeueEdited(QUEUE, message.id(), nodes.marked(numbered(64, job.value))));
             } else if (!edit) {
                 submit(at, new DeliveryCommand.MakeReady(QUEUE, message.id()));
             }
@@ -149,7 +138,7 @@ final class NodeWorkers extends CommandWorkers {
     }
 
     private MessageBody body(int bytes) {
-        return numbered(bytes, nextValue++);
+        return nodes.marked(numbered(bytes, nextValue++));
     }
 
     private void lease(SimulatedMember at, int max, long millis) {
@@ -242,7 +231,7 @@ final class NodeWorkers extends CommandWorkers {
         for (StoredMessage m :
                 at.core.state().messages(QUEUE, EnumSet.allOf(StoredState.class), 0, Integer.MAX_VALUE)) {
             read(at, m.id(), m.bodyQueue(), m.body());
-            if (m.errorQueue() > 0 && at.core.log.body(m.errorQueue(), m.errorBody()) == null) {
+            if (m.errorQueue() > 0 && !readsCommittedBody(at, m.errorQueue(), m.errorBody())) {
                 nodes.reportViolation("body: " + at.name + " cannot read the error of " + m);
             }
         }
@@ -250,13 +239,13 @@ final class NodeWorkers extends CommandWorkers {
 
     private void read(SimulatedMember at, long id, long bodyQueue, long body) {
         Job job = model.job(id);
-        byte[] stored = at.core.log.body(bodyQueue, body);
-        if (job == null || (stored == null && job.gone)) {
-            return; // settled in the meantime
+        MessageBody stored = at.readBody(bodyQueue, body);
+        if (job == null || (stored == null && (job.gone || at.mayLackBodies()))) {
+            return; // settled in the meantime, or hit by a fault
         }
         if (stored == null) {
             nodes.reportViolation("body: " + at.name + " cannot read " + job);
-        } else if (value(MessageCodec.decode(stored)) != job.value) {
+        } else if (value(stored) != job.value) {
             nodes.reportViolation("body: " + at.name + " reads the wrong body for " + job);
         }
     }
@@ -309,10 +298,8 @@ final class NodeWorkers extends CommandWorkers {
 
     @Override
     public void verify() {
-        tally.acked += model.acked;
-        tally.redeliveries += model.redelivered;
-        tally.expired += redeliveries.size();
-        tally.rewritten += model.rewritten;
+        note(Event.EXPIRED, !redeliveries.isEmpty());
+        note(Event.REWRITTEN, model.rewritten > 0);
         for (Redelivery redelivery : redeliveries) {
             @Nullable Double until = guaranteedUntil.get(redelivery.expired());
             if (until != null && redelivery.at() < until - SimulatedNodes.MILLI) {

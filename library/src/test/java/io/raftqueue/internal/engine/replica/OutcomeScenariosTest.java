@@ -35,9 +35,9 @@ class OutcomeScenariosTest {
     private final List<UUID> recorded = new ArrayList<>();
 
     OutcomeScenariosTest() {
-        scenario.nodes.committed.listener = (index, time, batch, results) -> batch.commands().stream()
+        scenario.nodes.committed.listeners.add((index, time, batch, results) -> batch.commands().stream()
                 .filter(LimitOutcomes.class::isInstance)
-                .forEach(command -> recorded.add(batch.node()));
+                .forEach(command -> recorded.add(batch.node())));
     }
 
     private void keepOutcomes(long millis) {

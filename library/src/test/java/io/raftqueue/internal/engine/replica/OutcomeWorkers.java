@@ -11,7 +11,6 @@ import io.raftqueue.internal.model.command.DeliveryCommand.Delivery;
 import io.raftqueue.internal.model.command.DeliveryCommand.NackType;
 import io.raftqueue.internal.model.command.LimitOutcomes;
 import io.raftqueue.internal.model.command.MessageBody;
-import io.raftqueue.internal.model.command.MessageCodec;
 import io.raftqueue.internal.model.command.OutcomeKind;
 import io.raftqueue.internal.model.command.OutcomeLookup;
 import io.raftqueue.internal.model.command.ReplicatedQueueStats;
@@ -21,13 +20,12 @@ import io.raftqueue.internal.model.command.Setting;
 import io.raftqueue.internal.model.command.StoredOutcome;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 
 /**
  * Workers that acknowledge with results, also late and twice, and fail with long errors, which make the cleaner rewrite
@@ -54,7 +52,6 @@ final class OutcomeWorkers extends CommandWorkers implements CommittedHistory.Co
     /** @param result null for none */
     private record Ending(OutcomeKind kind, MessageBody result) {}
 
-    private final Set<Event> seen;
     private final List<Waiter> waiters = new ArrayList<>();
     private final List<Delivery> deliveries = new ArrayList<>();
     private final ArrayDeque<Delivery> unsettled = new ArrayDeque<>();
@@ -63,10 +60,9 @@ final class OutcomeWorkers extends CommandWorkers implements CommittedHistory.Co
     private long nextId = 1;
     private long nextValue;
 
-    OutcomeWorkers(SimulatedNodes nodes, Set<Event> seen) {
+    OutcomeWorkers(SimulatedNodes nodes) {
         super(nodes);
-        this.seen = seen;
-        nodes.committed.listener = this;
+        nodes.committed.listeners.add(this);
     }
 
     @Override
@@ -98,7 +94,13 @@ final class OutcomeWorkers extends CommandWorkers implements CommittedHistory.Co
 
     private void act(SimulatedMember at, int roll) {
         if (roll < 12) {
-            submit(at, new Command.SendAll(QUEUE, Collections.nCopies(1 + nodes.random.nextInt(3), body(8))));
+            submit(
+                    at,
+                    new Command.SendAll(
+                            QUEUE,
+                            Stream.generate(() -> body(8))
+                                    .limit(1 + nodes.random.nextInt(3))
+                                    .toList()));
         } else if (roll < 35) {
             submit(at, new DeliveryCommand.Lease(QUEUE, 4, 0, 1_000 + nodes.random.nextInt(1_000), 7));
         } else if (roll < 36) {
@@ -129,7 +131,7 @@ final class OutcomeWorkers extends CommandWorkers implements CommittedHistory.Co
     }
 
     private MessageBody body(int bytes) {
-        return numbered(bytes, nextValue++, "", Map.of());
+        return nodes.marked(numbered(bytes, nextValue++, "", Map.of()));
     }
 
     private void await(SimulatedMember at, long id) {
@@ -157,7 +159,6 @@ final class OutcomeWorkers extends CommandWorkers implements CommittedHistory.Co
             }
         } else if (command instanceof Rewrite rewrite) {
             note(
-                    seen,
                     Event.REWRITTEN,
                     rewrite.rewritten().stream()
                             .anyMatch(item -> endings.containsKey(item.id())
@@ -165,7 +166,7 @@ final class OutcomeWorkers extends CommandWorkers implements CommittedHistory.Co
                                             .equals(endings.get(item.id()).result())));
         } else if (command.unwrap() instanceof DeliveryCommand.Ack ack
                 && result instanceof Result.Settled settled
-                && !note(seen, Event.STALE_ACK, !settled.stale().isEmpty())) {
+                && !note(Event.STALE_ACK, !settled.stale().isEmpty())) {
             // A leader without disk space drops the result.
             OutcomeKind kind =
                     command instanceof AckWithResults && command.bodies() == 0 ? OutcomeKind.UNKNOWN : OutcomeKind.DONE;
@@ -180,12 +181,11 @@ final class OutcomeWorkers extends CommandWorkers implements CommittedHistory.Co
         if (stats == null || isDown(at)) {
             return;
         }
-        note(seen, Event.FORGOTTEN, stats.outcomes().forgotten() > 0);
+        note(Event.FORGOTTEN, stats.outcomes().forgotten() > 0);
         for (long id = 1; id < stats.nextId(); id++) {
             StoredOutcome outcome = outcome(at, id);
             checkTruth(at, outcome);
-            byte[] body = outcome.hasBody() ? at.core.log.body(outcome.bodyQueue(), outcome.body()) : null;
-            if (!Objects.equals(body == null ? null : MessageCodec.decode(body), committedBody(outcome))) {
+            if (outcome.hasBody() && !readsCommittedBody(at, outcome.bodyQueue(), outcome.body())) {
                 nodes.reportViolation("body: " + at.name + " cannot read " + outcome);
             }
         }
@@ -210,8 +210,8 @@ final class OutcomeWorkers extends CommandWorkers implements CommittedHistory.Co
         if (!right) {
             nodes.reportViolation("outcome: " + at.name + " reports " + outcome + " instead of " + ending);
         }
-        note(seen, Event.RESULT, outcome.kind() == OutcomeKind.DONE && outcome.hasBody());
-        note(seen, Event.MOVED, DEAD.equals(outcome.movedTo()));
+        note(Event.RESULT, outcome.kind() == OutcomeKind.DONE && outcome.hasBody());
+        note(Event.MOVED, DEAD.equals(outcome.movedTo()));
     }
 
     @Override
@@ -219,7 +219,7 @@ final class OutcomeWorkers extends CommandWorkers implements CommittedHistory.Co
         super.processResults();
         for (Waiter waiter : waiters) {
             if (waiter.ended().isDone()) {
-                seen.add(Event.WOKEN);
+                note(Event.WOKEN, true);
                 checkTruth(waiter.at(), waiter.ended().join().get(0));
             } else if (!outcome(waiter.at(), waiter.id()).kind().isPending()) {
                 nodes.reportViolation("waiter: " + waiter.at().name + " still waits for message " + waiter.id());

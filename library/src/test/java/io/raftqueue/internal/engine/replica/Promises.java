@@ -9,12 +9,33 @@ import java.util.UUID;
 
 /** Checks that no incarnation votes, acknowledges or campaigns after it has forgotten a term or a committed entry. */
 final class Promises {
+    /** What a member had on its disk at its last tick. */
+    private record Stored(long term, long index, long termOfEntry) {}
+
     private final SimulatedNodes nodes;
+    private final Map<UUID, Stored> stored = new HashMap<>();
     private final Map<UUID, Long> terms = new HashMap<>();
     private final Map<UUID, Long> acknowledged = new HashMap<>();
 
     Promises(SimulatedNodes nodes) {
         this.nodes = nodes;
+    }
+
+    void onTick(SimulatedMember member) {
+        var log = member.core.log;
+        Stored before = stored.put(
+                member.incarnation(), new Stored(log.term(), log.durableIndex(), log.termAt(log.durableIndex())));
+        // Only a leader of a later term may remove an entry.
+        if (before != null
+                && (log.term() < before.term()
+                        || (log.term() == before.termOfEntry() && log.lastIndex() < before.index()))) {
+            nodes.reportViolation("forgotten: " + member.name + " had " + before + ", and ends with entry "
+                    + log.lastIndex() + " in term " + log.term());
+        }
+        if (log.firstIndex() > log.snapshotIndex() + 1) {
+            nodes.reportViolation("forgotten: " + member.name + " lacks the entries from " + (log.snapshotIndex() + 1)
+                    + " to " + (log.firstIndex() - 1));
+        }
     }
 
     void onSend(SimulatedMember member, PeerMessage message) {

@@ -34,7 +34,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -71,12 +70,16 @@ final class RedriveWorkers extends CommandWorkers implements CommittedHistory.Co
         }
     }
 
+    /** What the schedules must reach to prove anything, beside each {@link Shape}. */
+    enum Event {
+        COMPLETED_UNDER_FAULTS,
+        REWRITTEN
+    }
+
     private record Held(Delivery delivery, MessageBody body) {}
 
     private final StateInvariants invariants;
     private final Shape shape;
-    private final AtomicInteger completedUnderFaults;
-    private final AtomicInteger rewrites;
     private final boolean hasDeadLetterQueue;
 
     /** The committed leases that no worker has settled or given up. */
@@ -94,24 +97,18 @@ final class RedriveWorkers extends CommandWorkers implements CommittedHistory.Co
     private boolean redriven;
 
     /** After this many more actions the first redrive starts, even if messages have yet to fail. */
-    int patience = Integer.MAX_VALUE;
+    private int patience;
 
-    private int completed;
     private boolean cleaned;
 
-    RedriveWorkers(
-            SimulatedNodes nodes,
-            Shape shape,
-            boolean hasDeadLetterQueue,
-            AtomicInteger completedUnderFaults,
-            AtomicInteger rewrites) {
+    RedriveWorkers(SimulatedNodes nodes) {
         super(nodes);
-        this.completedUnderFaults = completedUnderFaults;
-        this.rewrites = rewrites;
         this.invariants = nodes.committed.invariants;
-        this.shape = shape;
-        this.hasDeadLetterQueue = hasDeadLetterQueue;
-        nodes.committed.listener = this;
+        this.shape = Shape.values()[oneOf(0, 0, 0, 1, 2, 3)];
+        this.hasDeadLetterQueue = nodes.random.nextInt(4) > 0;
+        // Little patience leaves time for redrives among the faults, whereas the others reach the limits.
+        this.patience = nodes.random.nextBoolean() ? 15 : Integer.MAX_VALUE;
+        nodes.committed.listeners.add(this);
     }
 
     @Override
@@ -121,8 +118,7 @@ final class RedriveWorkers extends CommandWorkers implements CommittedHistory.Co
 
     @Override
     public void call(SimulatedMember at) {
-        completedUnderFaults.addAndGet(invariants.completedRedrives() - completed);
-        completed = invariants.completedRedrives();
+        note(Event.COMPLETED_UNDER_FAULTS, invariants.completedRedrives() > 0);
         act(at);
     }
 
@@ -197,7 +193,7 @@ final class RedriveWorkers extends CommandWorkers implements CommittedHistory.Co
             int size = shape == Shape.LARGE && i % 3 == 1
                     ? LARGE_BYTES + nodes.random.nextInt(LARGE_BYTES / 2)
                     : nodes.random.nextInt(1 << nodes.random.nextInt(shape == Shape.MANY ? 8 : 13));
-            MessageBody body = numbered(8 + size, nextValue++).withHeaders(headers);
+            MessageBody body = nodes.marked(numbered(8 + size, nextValue++)).withHeaders(headers);
             messages.add(new SendingCommand.OutgoingMessage(body, delayed ? HOUR_MILLIS : -1, -1));
         }
         submit(at, new SendingCommand.SendEach(QUEUE, messages));
@@ -245,7 +241,8 @@ final class RedriveWorkers extends CommandWorkers implements CommittedHistory.Co
     private void nack(SimulatedMember at, List<Held> held, NackType type, @Nullable String error) {
         MessageBody text = error == null
                 ? null
-                : new MessageBody(error.getBytes(StandardCharsets.UTF_8), "text/plain", Map.of(), 0, null);
+                : new MessageBody(
+                        error.getBytes(StandardCharsets.UTF_8), "text/plain", Map.of(), nodes.newMarker(), null);
         submit(at, new DeliveryCommand.Nack(QUEUE, queueUid, deliveries(held), type, 0, text));
     }
 
@@ -294,7 +291,7 @@ final class RedriveWorkers extends CommandWorkers implements CommittedHistory.Co
         } else if (command instanceof StartRedrive) {
             redriven = true;
         } else if (command instanceof Rewrite) {
-            rewrites.incrementAndGet();
+            note(Event.REWRITTEN, true);
         } else if (command instanceof DeliveryCommand.Ack ack) {
             List<Integer> stale = ((Result.Settled) result).stale();
             for (int i = 0; i < ack.deliveries().size(); i++) {
@@ -383,15 +380,16 @@ final class RedriveWorkers extends CommandWorkers implements CommittedHistory.Co
 
     /**
      * The records of acknowledged and moved messages are kept for twenty minutes, and those of ended redrives
-     * permanently. An idle member's last results stay cached, and one lease of scattered messages takes kilobytes.
+     * permanently.
      */
     @Override
     public long recordBytes() {
-        return 2_000 + 10L * valueByDelivery.size() + invariants.cachedResultBytes();
+        return 2_000 + 10L * valueByDelivery.size();
     }
 
     @Override
     public void verify() {
+        note(shape, redriven);
         if (!ackedIdByValue.keySet().equals(sent)) {
             nodes.reportViolation(
                     "lost: " + sent.size() + " were sent, and " + ackedIdByValue.size() + " acknowledged");

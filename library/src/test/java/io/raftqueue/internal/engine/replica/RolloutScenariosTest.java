@@ -259,7 +259,10 @@ class RolloutScenariosTest {
     void aVoterDoesNotWaitForAMajorityThatHasClosed() {
         var fleet = new Fleet(1, 5, false);
         fleet.awaitReady(fleet.add(1));
-        fleet.close(List.of(fleet.node(0), fleet.node(3), fleet.node(4), fleet.node(5)));
+        List<SimulatedMember> majority = List.of(fleet.node(0), fleet.node(3), fleet.node(4), fleet.node(5));
+        majority.forEach(fleet::signal);
+        fleet.step(); // they announce it, and are gone before the leader has changed anything
+        majority.forEach(fleet.nodes::kill);
         fleet.advance(4);
         assertThat(fleet.voterStatus(fleet.node(1)).members()).hasSize(6);
 

@@ -11,6 +11,8 @@ import java.util.concurrent.CompletableFuture;
  * @param value the value that a send carries, or -1 for a take
  * @param node the member's incarnation
  * @param start identifies the run of the member's data directory
+ * @param called its place in the order of all calls and results
+ * @param calledAt the simulated time
  */
 record SimulatedCall(
         int client,
@@ -20,6 +22,7 @@ record SimulatedCall(
         int queue,
         long value,
         long called,
+        long calledAt,
         CompletableFuture<Result> result) {
     boolean take() {
         return value < 0;

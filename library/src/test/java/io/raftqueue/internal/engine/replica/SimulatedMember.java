@@ -3,10 +3,12 @@ package io.raftqueue.internal.engine.replica;
 import io.raftqueue.JoinOutcome;
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.NodeStatus;
+import io.raftqueue.RaftQueueException;
 import io.raftqueue.Role;
 import io.raftqueue.internal.base.heap.HeapBudget;
 import io.raftqueue.internal.base.wire.ByteSource;
 import io.raftqueue.internal.engine.consensus.Configuration;
+import io.raftqueue.internal.engine.consensus.Member;
 import io.raftqueue.internal.engine.log.CorruptLogException;
 import io.raftqueue.internal.engine.log.DataDirectory;
 import io.raftqueue.internal.engine.log.LogException;
@@ -22,10 +24,13 @@ import io.raftqueue.internal.engine.net.PeerMessage;
 import io.raftqueue.internal.engine.net.PeerMessage.Admin;
 import io.raftqueue.internal.engine.net.PeerNetwork;
 import io.raftqueue.internal.engine.replica.call.ClientSession.Submission;
+import io.raftqueue.internal.engine.replica.capacity.Growth;
 import io.raftqueue.internal.engine.replica.status.PublishedStatus;
 import io.raftqueue.internal.model.backend.OpenCall;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.CommandCodec;
+import io.raftqueue.internal.model.command.MessageBody;
+import io.raftqueue.internal.model.command.MessageCodec;
 import io.raftqueue.internal.model.command.ReplicatedQueueStats.Settings;
 import io.raftqueue.internal.model.command.Result;
 import java.time.Instant;
@@ -38,6 +43,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -67,7 +73,7 @@ final class SimulatedMember extends NoOpEvents {
 
     private long forcedAt;
     private long forceNanos;
-    SimulatedDisk disk = new SimulatedDisk();
+    SimulatedDisk disk;
     ReplicaCore core;
     /** Called with the name of each queue that received messages. */
     Consumer<String> arrivals = queue -> {};
@@ -101,7 +107,14 @@ final class SimulatedMember extends NoOpEvents {
     @Nullable
     LeaderSearch search;
 
+    /** Set during a graceful shutdown. */
+    @Nullable
+    SimulatedShutdown shutdown;
+
     boolean up;
+
+    /** When it last started. */
+    long startedAt;
 
     /** See {@link Environment#queueMap}. */
     Consumer<Map<String, Settings>> queueMap = changes -> {};
@@ -145,6 +158,8 @@ final class SimulatedMember extends NoOpEvents {
     private long clockAt;
     private @Nullable DataDirectory directory;
     private SegmentedLog log;
+    private @Nullable ReplicaFacade facade;
+    private boolean slowDisk;
 
     SimulatedMember(SimulatedNodes nodes, int slot, String name, Begin begin) {
         this.nodes = nodes;
@@ -152,11 +167,20 @@ final class SimulatedMember extends NoOpEvents {
         this.name = name;
         this.address = SimulatedNodes.address(slot);
         this.begin = begin;
+        this.disk = nodes.newDisk.get();
         this.clock = slot * 1_000_000_007L;
     }
 
     UUID incarnation() {
         return core.env.self().incarnation();
+    }
+
+    /** Returns the interface through which the runtime uses the core. */
+    ReplicaFacade facade() {
+        if (facade == null || facade.core != core) {
+            facade = new ReplicaFacade(core);
+        }
+        return facade;
     }
 
     boolean leads() {
@@ -168,17 +192,35 @@ final class SimulatedMember extends NoOpEvents {
         return disk.isOff() || core.log.failure() != null;
     }
 
-    /** Returns whether an injected flipped bit makes the body of a taken message unreadable. */
-    boolean lacksBodyByDamage(long bodyQueue, long body) {
-        if (nodes.damage == null) {
-            return false;
-        }
+    /** Returns the body, or null if it is unreadable. Only {@link #mayLackBodies} can explain that. */
+    @Nullable
+    MessageBody readBody(long bodyQueue, long number) {
         try {
-            return core.log.body(bodyQueue, body) == null
-                    && core.log.damage().status().exists();
-        } catch (LogException | SimulatedDisk.PowerCut | OutOfMemoryError damage) { // the read also writes the record
-            return true;
+            byte[] stored = isOff() ? null : core.log.body(bodyQueue, number);
+            return stored == null ? null : MessageCodec.decode(stored);
+        } catch (LogException | SimulatedDisk.PowerCut | OutOfMemoryError failure) { // a read may record damage
+            nodes.log(() -> name + " cannot read a body: " + failure);
+            return null;
         }
+    }
+
+    /** Returns whether an injected fault can explain an unreadable body. */
+    boolean mayLackBodies() {
+        return isOff() || (nodes.oracle != null && nodes.oracle.hadDiskFault(this));
+    }
+
+    /** Returns whether a fault explains why the body of a take is unreadable, and lets the oracle judge the loss. */
+    boolean explainsLostTake(long submittedAt) {
+        if (!isOff() && mayLackBodies()) {
+            nodes.oracle.onTakeLost(this, submittedAt);
+        }
+        return mayLackBodies();
+    }
+
+    /** Returns whether the body is as expected, or unreadable for an injected reason. */
+    boolean hasBody(long bodyQueue, long number, Predicate<MessageBody> expected) {
+        MessageBody body = readBody(bodyQueue, number);
+        return body == null ? mayLackBodies() : expected.test(body);
     }
 
     long now() {
@@ -284,6 +326,7 @@ final class SimulatedMember extends NoOpEvents {
                 changes -> queueMap.accept(changes),
                 new HeapBudget(heapBytes)));
         up = true;
+        startedAt = nodes.now;
         startedBefore = true;
         paused = false;
         compared = log.snapshotIndex();
@@ -319,8 +362,49 @@ final class SimulatedMember extends NoOpEvents {
         return CommandCodec.locate(batch, slot);
     }
 
+    /** Describes the member for the message of a violation. */
+    String describe() {
+        String space = disk.usableBytes() > Integer.MAX_VALUE ? "" : ", " + disk.usableBytes() + " bytes free";
+        String files =
+                nodes.oracle == null ? "" : nodes.oracle.custody.view(this).describe();
+        if (!up) {
+            return name + (search == null ? " is down" : " looks for a leader") + space + files;
+        }
+        Configuration members = core.consensus.configuration();
+        return name + " " + core.consensus.role() + "@" + core.consensus.term() + (paused ? ", paused" : "")
+                + (slowDisk ? ", slow disk" : isSlow() ? ", slow link" : "") + ", commit "
+                + core.consensus.commitIndex() + ", last " + log.lastIndex()
+                + ", voters "
+                + (members == null
+                        ? null
+                        : members.voters().stream().map(Member::id).toList())
+                + (core.consensus.configurationCommitted() ? "" : " pending") + space + files
+                + (nodes.admission ? ", " + facade().status().status().notReady() : "");
+    }
+
     String brief() {
         return Long.toString(directory.identity().incarnation().getLeastSignificantBits());
+    }
+
+    /** Closes the transfers, the clock and the log as a running replica does, also after a failure. */
+    void close() {
+        nodes.log(() -> name + " closes");
+        try (var lock = directory;
+                var files = log) {
+            facade().closeTransfers();
+            List.copyOf(diskTasks).forEach(this::runWhileClosing);
+            facade().saveClock();
+        } catch (LogException | OutOfMemoryError failure) {
+            nodes.log(() -> name + " fails while it closes: " + failure);
+        }
+    }
+
+    private void runWhileClosing(Runnable diskTask) {
+        try {
+            diskTask.run();
+        } catch (LogException | OutOfMemoryError failure) { // its executor goes on with the next task
+            nodes.log(() -> name + " fails in a disk task while it closes: " + failure);
+        }
     }
 
     /** Kills the process. With {@code powerCut}, a random subset of the unsynced writes is lost too. */
@@ -328,6 +412,7 @@ final class SimulatedMember extends NoOpEvents {
         nodes.log(() -> name + (powerCut ? " loses power" : " is killed"));
         up = false;
         search = null;
+        shutdown = null;
         dirty = false;
         raftTasks.clear();
         diskTasks.clear();
@@ -341,12 +426,17 @@ final class SimulatedMember extends NoOpEvents {
         crash(true);
         startedBefore = false;
         stopped = false;
-        disk = new SimulatedDisk();
+        disk = nodes.newDisk.get();
+        slowDisk = false;
+        forceNanos = 0;
         nodes.log(() -> name + " lost its directory");
     }
 
     void receive(PeerMessage.Envelope e) {
         nodes.log(() -> name + " gets " + SimulatedNodes.brief(e.message()) + " of " + e.senderId());
+        if (nodes.oracle != null) {
+            nodes.oracle.onReceive(this, e);
+        }
         task(() -> core.receive(e));
         dirty = true;
     }
@@ -373,9 +463,19 @@ final class SimulatedMember extends NoOpEvents {
     /** Also delays the next background fsync and disk task, which would otherwise complete before they incur the latency. */
     void setFsyncLatency(long nanos) {
         disk.fsyncLatency(() -> nanos);
+        slowDisk = nanos > 0;
         forceNanos = nanos;
         forcedAt = nodes.now + nanos;
         diskBusyUntil = nodes.now + nanos;
+    }
+
+    boolean hasSlowDisk() {
+        return slowDisk;
+    }
+
+    /** Whether its disk or its link is slow. */
+    boolean isSlow() {
+        return slowDisk || nodes.network.inboundBytesPerSecond[slot] > 0;
     }
 
     /** Schedules an fsync that takes as long as the previous one. */
@@ -400,11 +500,25 @@ final class SimulatedMember extends NoOpEvents {
     }
 
     void submit(Command command, CompletableFuture<Result> caller, Consumer<Result> late, long timeoutNanos) {
-        Submission call = new Submission(command, caller, late, now() + timeoutNanos, now());
-        if (core.calls.admit(call)) {
-            core.session.add(call);
+        if (nodes.admission) {
+            admit(new Submission(
+                    command, Growth.of(command, facade()::queueStats), caller, late, now() + timeoutNanos, now()));
+        } else {
+            Submission call = new Submission(command, caller, late, now() + timeoutNanos, now());
+            if (core.calls.admit(call)) {
+                core.session.add(call);
+            }
         }
         dirty = true;
+    }
+
+    private void admit(Submission call) {
+        RaftQueueException rejection = facade().rejection(true);
+        if (rejection != null) {
+            call.caller.completeExceptionally(rejection);
+        } else if (core.calls.admit(call)) {
+            facade().submit(call);
+        }
     }
 
     /** Submits as another thread would while the Raft thread is in the middle of a batch. */
@@ -450,6 +564,9 @@ final class SimulatedMember extends NoOpEvents {
         tickedAt = core.now();
         tickNeeded = false;
         nodes.onTick.accept(this);
+        if (nodes.promises != null) {
+            nodes.promises.onTick(this);
+        }
         dirty = true;
         flush();
     }
@@ -466,6 +583,10 @@ final class SimulatedMember extends NoOpEvents {
         boolean slept = now() - core.now() > 10 * SimulatedNodes.MILLI && !dirty;
         prolongedNanos = slept && core.sampleClocks().stall() == ClockSample.Stall.NONE ? core.prolongSleep() : 0;
         return prolongedNanos > 0;
+    }
+
+    boolean hasQueuedWork() {
+        return !raftTasks.isEmpty() || !diskTasks.isEmpty() || !encodings.isEmpty();
     }
 
     boolean hasDiskWork() {
@@ -519,11 +640,20 @@ final class SimulatedMember extends NoOpEvents {
     public void batchEnded(long now) {
         batchAt = now;
         prolongedNanos = 0;
+        if (nodes.admission) {
+            facade().publishStatus(now, false);
+        }
         afterBatch.accept(now);
     }
 
     @Override
     public void membersChanged() {
         nodes.log(() -> name + " has members " + core.consensus.configuration());
+        if (facade != null && facade.core == core) { // somebody reads the status of this run
+            facade.publishStatus(now(), true);
+        }
+        if (nodes.oracle != null) {
+            nodes.oracle.members.onMembersChanged(this);
+        }
     }
 }

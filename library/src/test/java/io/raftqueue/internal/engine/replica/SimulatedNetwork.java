@@ -152,6 +152,17 @@ final class SimulatedNetwork {
         clear(from, to);
     }
 
+    /** Ends the limit of {@link #inboundBytesPerSecond}. What was queued behind it is lost. */
+    void speedUp(int to) {
+        if (inboundBytesPerSecond[to] > 0) {
+            inboundBytesPerSecond[to] = 0;
+            inboundBusyUntil[to] = 0;
+            for (int from = 0; from < links.length; from++) {
+                clear(from, to);
+            }
+        }
+    }
+
     void heal() {
         for (boolean[] row : cut) {
             Arrays.fill(row, false);

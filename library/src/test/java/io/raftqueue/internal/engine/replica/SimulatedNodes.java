@@ -12,27 +12,36 @@ import io.raftqueue.internal.engine.log.LogFailedException;
 import io.raftqueue.internal.engine.log.LogOptions;
 import io.raftqueue.internal.engine.log.NoSpaceException;
 import io.raftqueue.internal.engine.log.WrongDirectoryException;
+import io.raftqueue.internal.engine.log.disk.DiskFullException;
+import io.raftqueue.internal.engine.log.disk.Markers;
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
 import io.raftqueue.internal.engine.net.PeerMessage;
+import io.raftqueue.internal.model.command.MessageBody;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.EnumSet;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A single-threaded cluster of real cores, with its network and clients. It advances only through its methods. */
 final class SimulatedNodes {
     static final int SLOTS = 7;
+    /** The DNS name that stands for all running members. */
+    static final String SERVICE = "service:3001";
+
     static final long MILLI = 1_000_000L;
     static final ConsensusOptions OPTIONS = new ConsensusOptions(
             Duration.ofMillis(1000),
@@ -54,16 +63,22 @@ final class SimulatedNodes {
     @Nullable
     LoadClients loadClients;
 
-    /** The workers that lease messages, or null if there are none. */
-    @Nullable
-    SimulatedWorkers workers;
+    final List<SimulatedWorkers> workers = new ArrayList<>();
 
     /** Set by tests that damage logs. Without it, a start that finds damage is a violation. */
     @Nullable
     Promises promises;
-    /** The damage in the files of a member, or null if there is none. */
+    /** Set by a {@link NodeSchedule}. */
     @Nullable
-    NodeDamage damage;
+    NodeOracle oracle;
+
+    /**
+     * Whether members publish their status, and calls pass admission control, which depends on it. Without that, a scenario
+     * can overfill a member.
+     */
+    boolean admission;
+
+    Supplier<SimulatedDisk> newDisk = SimulatedDisk::new;
 
     final List<String> violations = new ArrayList<>();
     final List<String> trace = new ArrayList<>();
@@ -112,11 +127,14 @@ final class SimulatedNodes {
     /** The internal invariant failures that made members stop. */
     final List<String> stops = new ArrayList<>();
 
-    final Set<CoverageEvent> coverage = EnumSet.noneOf(CoverageEvent.class);
+    /** What has happened: {@link CoverageEvent}s, the events of the workloads, faults, interruptions and excuses. */
+    final Set<Object> coverage = new HashSet<>();
 
     long now;
     private final Map<Long, UUID> leaderOfTerm = new HashMap<>();
     private long nextUuid = 1;
+    private int nextMarker;
+    private long supervisedAt;
 
     SimulatedNodes(long seed) {
         this(seed, SLOTS);
@@ -138,6 +156,16 @@ final class SimulatedNodes {
 
     UUID uuid() {
         return new UUID(0xA11, nextUuid++);
+    }
+
+    /** Returns a send time by which a body can be found on any disk. */
+    long newMarker() {
+        return Markers.sendTime(nextMarker++);
+    }
+
+    /** Returns a copy of the body with a new marker. */
+    MessageBody marked(MessageBody body) {
+        return new MessageBody(body.payload(), body.contentType(), body.headers(), newMarker(), body.key());
     }
 
     void bootstrap(int voters) {
@@ -182,6 +210,13 @@ final class SimulatedNodes {
             m.crash(false);
         } catch (RuntimeException e) {
             onStopped(m, e);
+        }
+        observe(m);
+    }
+
+    private void observe(SimulatedMember m) {
+        if (oracle != null) {
+            oracle.observe(m);
         }
     }
 
@@ -242,6 +277,9 @@ final class SimulatedNodes {
     /** Checks Election Safety and Leader Completeness. */
     void elected(SimulatedMember m, long term) {
         engines.onElected(m.slot);
+        if (oracle != null) {
+            oracle.members.onElected(m);
+        }
         if (!isOfFirstCluster(m)) {
             return;
         }
@@ -272,14 +310,18 @@ final class SimulatedNodes {
         if (promises != null) {
             promises.onSend(from, message.message());
         }
+        if (oracle != null) {
+            oracle.onSend(from, message.message());
+        }
         if (!forwardsReads
                 && message.message() instanceof PeerMessage.Consensus c
                 && c.envelope().message() instanceof ReadRequest request) {
             from.raftTasks.add(() -> respondLocally(from, to, c.envelope(), request));
             return;
         }
+        String address = to.equals(SERVICE) && oracle != null ? anyInstance() : to;
         for (SimulatedMember m : members) {
-            if (m.address.equals(to) && !m.retired) {
+            if (m.address.equals(address) && !m.retired) {
                 PeerMessage.Envelope carried = interceptor.apply(message);
                 if (carried != null && m.search != null && !network.isCut(from.slot, m.slot)) {
                     m.search.receive(carried, m.now());
@@ -289,6 +331,11 @@ final class SimulatedNodes {
                 return;
             }
         }
+    }
+
+    /** A connection to the name of all instances reaches one of them, and the next one may reach another. */
+    private String anyInstance() {
+        return members.get((int) (now / (3_000 * MILLI) % members.size())).address;
     }
 
     private static void respondLocally(
@@ -339,10 +386,11 @@ final class SimulatedNodes {
             crash(m, true);
         } catch (OutOfMemoryError e) {
             log(() -> m.name + " runs out of memory");
-            crash(m, false);
+            close(m);
         } catch (RuntimeException e) {
             onStopped(m, e);
         }
+        observe(m);
     }
 
     /**
@@ -351,24 +399,31 @@ final class SimulatedNodes {
      * lack.
      */
     private void onStopped(SimulatedMember m, RuntimeException cause) {
-        if (cause instanceof LogFailedException
-                && "Input/output error".equals(cause.getCause().getMessage())) {
+        List<Throwable> causes = Stream.iterate((Throwable) cause, Objects::nonNull, Throwable::getCause)
+                .toList();
+        boolean ioError = causes.stream().anyMatch(each -> "Input/output error".equals(each.getMessage()));
+        boolean fullDisk = causes.stream().anyMatch(DiskFullException.class::isInstance);
+        if (oracle == null
+                ? ioError && cause instanceof LogFailedException
+                : ioError || (fullDisk && oracle.mayHaveFailedFsync(m))) {
+            log(() -> m.name + " stops on a disk error: " + cause);
             coverage.add(CoverageEvent.DISK_ERROR);
-            crash(m, false);
+            close(m);
             return;
         }
-        boolean unreadable = cause instanceof CorruptLogException
-                || (cause instanceof WrongDirectoryException && !m.up)
-                || cause.getCause() instanceof CorruptLogException;
-        if (unreadable && damage != null && damage.restore(m)) {
-            log(() -> m.name + " cannot do without damaged bytes: " + cause);
-            restart(m);
+        boolean unreadable = causes.stream()
+                .anyMatch(each -> each instanceof CorruptLogException || each instanceof WrongDirectoryException);
+        if (unreadable && oracle != null && oracle.explainsStop(m)) {
+            log(() -> m.name + " cannot do without damaged bytes: " + cause + " "
+                    + Arrays.toString(cause.getStackTrace()));
+            coverage.add(CoverageEvent.STOPPED_ON_DAMAGE);
+            close(m);
             return;
         }
         stops.add(m.name + ": " + cause);
         log(() -> m.name + " stops: " + cause + " " + Arrays.toString(cause.getStackTrace()));
         if (toleratesStops) {
-            crash(m, false);
+            close(m);
             m.stopped = true;
         } else {
             reportViolation("a member stopped: " + m.name + ": " + cause);
@@ -380,9 +435,45 @@ final class SimulatedNodes {
         for (SimulatedMember m : List.copyOf(members)) {
             if (isRunning(m)) {
                 run(m, m::tick);
+                continueShutdown(m);
             } else if (m.search != null) {
                 run(m, m::continueSearch);
             }
+        }
+    }
+
+    /** Begins a graceful shutdown, which continues as time passes. */
+    void shutDown(SimulatedMember m) {
+        if (m.shutdown == null) {
+            log(() -> m.name + " begins to shut down");
+            m.shutdown = new SimulatedShutdown(m);
+        }
+    }
+
+    private void continueShutdown(SimulatedMember m) {
+        if (m.shutdown != null) {
+            run(
+                    m,
+                    () -> m.task(() -> {
+                        if (m.shutdown.step()) {
+                            m.flush();
+                            close(m);
+                            breakConnections(m);
+                        }
+                    }));
+        }
+    }
+
+    /** Ends the process after the member has closed its files, as it does after a failure too. */
+    private void close(SimulatedMember m) {
+        try {
+            if (m.up) {
+                abandonCalls(m);
+                m.close();
+            }
+            crash(m, m.disk.isOff());
+        } catch (SimulatedDisk.PowerCut cut) {
+            crash(m, true);
         }
     }
 
@@ -392,9 +483,7 @@ final class SimulatedNodes {
         if (loadClients != null) {
             loadClients.processResults();
         }
-        if (workers != null) {
-            workers.processResults();
-        }
+        workers.forEach(SimulatedWorkers::processResults);
     }
 
     private void abandonCalls(SimulatedMember m) {
@@ -402,16 +491,14 @@ final class SimulatedNodes {
         if (loadClients != null) {
             loadClients.abandonCalls(m);
         }
-        if (workers != null) {
-            workers.abandonCalls(m);
-        }
+        workers.forEach(each -> each.abandonCalls(m));
     }
 
     void crash(SimulatedMember m, boolean powerCut) {
-        coverage.add(powerCut ? CoverageEvent.POWER_CUT : CoverageEvent.KILL);
         abandonCalls(m);
         m.crash(powerCut);
         network.dropAllOf(m.slot);
+        observe(m);
     }
 
     /** Ends the process, which breaks its connections. */
@@ -424,9 +511,35 @@ final class SimulatedNodes {
     void breakConnections(SimulatedMember gone) {
         for (SimulatedMember other : members) {
             if (isRunning(other)) {
-                other.task(() -> other.core.peerLost(gone.incarnation()));
+                run(other, () -> other.task(() -> other.core.peerLost(gone.incarnation())));
             }
         }
+    }
+
+    /** Reports the loss of the member to some of those that are running. */
+    void breakSomeConnections(SimulatedMember gone) {
+        for (SimulatedMember other : members) {
+            if (other != gone && isRunning(other) && random.nextBoolean()) {
+                coverage.add(CoverageEvent.LINK_BROKE);
+                run(other, () -> other.task(() -> other.core.peerLost(gone.incarnation())));
+                other.dirty = true;
+            }
+        }
+    }
+
+    /** Starts the members that are down, at most once a second, as a supervisor does. */
+    void supervise() {
+        if (now - supervisedAt >= 1_000 * MILLI) {
+            supervisedAt = now;
+            members.stream().filter(m -> !m.up).forEach(this::start);
+        }
+    }
+
+    String describeMembers() {
+        return members.stream()
+                .filter(m -> !m.retired)
+                .map(m -> "\n  " + m.describe())
+                .collect(Collectors.joining());
     }
 
     void restart(SimulatedMember m) {
@@ -435,8 +548,10 @@ final class SimulatedNodes {
     }
 
     void wipe(SimulatedMember m) {
-        coverage.add(CoverageEvent.WIPED);
         abandonCalls(m);
+        if (oracle != null) {
+            oracle.custody.onWiped(m);
+        }
         m.wipe();
         network.dropAllOf(m.slot);
     }

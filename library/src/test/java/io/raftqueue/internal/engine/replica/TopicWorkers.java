@@ -20,7 +20,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.TreeMap;
 
 /**
@@ -43,7 +42,6 @@ final class TopicWorkers extends CommandWorkers implements CommittedHistory.Comm
         UNSUBSCRIBED
     }
 
-    private final Set<Event> seen;
     private final List<Command> published = new ArrayList<>();
     private final Map<String, Subscriber> subscribers = new TreeMap<>();
     private final Map<String, ArrayDeque<MessageBody>> expected = new TreeMap<>();
@@ -54,11 +52,10 @@ final class TopicWorkers extends CommandWorkers implements CommittedHistory.Comm
     private boolean limited;
     private long nextValue = 1;
 
-    TopicWorkers(SimulatedNodes nodes, Set<Event> seen) {
+    TopicWorkers(SimulatedNodes nodes) {
         super(nodes);
-        this.seen = seen;
         QUEUES.forEach(queue -> expected.put(queue, new ArrayDeque<>()));
-        nodes.committed.listener = this;
+        nodes.committed.listeners.add(this);
     }
 
     @Override
@@ -105,7 +102,8 @@ final class TopicWorkers extends CommandWorkers implements CommittedHistory.Comm
             byte[] payload = ByteBuffer.allocate(8 + nodes.random.nextInt(400))
                     .putLong(value)
                     .array();
-            var body = new MessageBody(payload, "", Map.of("kind", "" + nodes.random.nextInt(4)), 0, "k" + value);
+            var body = new MessageBody(
+                    payload, "", Map.of("kind", "" + nodes.random.nextInt(4)), nodes.newMarker(), "k" + value);
             messages.add(new SendingCommand.OutgoingMessage(body, -1, -1));
         }
         return new SendingCommand.SendEach(TOPIC, messages);
@@ -119,7 +117,7 @@ final class TopicWorkers extends CommandWorkers implements CommittedHistory.Comm
         if (command instanceof Subscribe subscribe) {
             subscribe.subscribers().forEach(each -> subscribers.put(each.queue(), each));
         } else if (command instanceof Unsubscribe unsubscribe) {
-            note(seen, Event.UNSUBSCRIBED, subscribers.remove(unsubscribe.subscriber()) != null);
+            note(Event.UNSUBSCRIBED, subscribers.remove(unsubscribe.subscriber()) != null);
         } else if (command instanceof Command.Configure) {
             limited = true;
         } else if (command instanceof SendingCommand.SendEach send) {
@@ -141,7 +139,7 @@ final class TopicWorkers extends CommandWorkers implements CommittedHistory.Comm
                 .map(SendingCommand.OutgoingMessage::message)
                 .toList();
         Long storedAt = keys.get(bodies.get(0).key());
-        if (note(seen, Event.REPEATED, storedAt != null && time < storedAt + Setting.DEDUPLICATION_WINDOW.initial())) {
+        if (note(Event.REPEATED, storedAt != null && time < storedAt + Setting.DEDUPLICATION_WINDOW.initial())) {
             return;
         }
         Map<String, List<MessageBody>> copies = new TreeMap<>(subscribers.isEmpty() ? Map.of(TOPIC, bodies) : Map.of());
@@ -152,15 +150,15 @@ final class TopicWorkers extends CommandWorkers implements CommittedHistory.Comm
                         .toList()));
         int added = copies.getOrDefault(SMALL, List.of()).size();
         boolean full = limited && added > 0 && expected.get(SMALL).size() + added > SMALL_CAPACITY;
-        if (note(seen, Event.DROPPED, full && subscribers.get(SMALL).dropWhenFull())) {
+        if (note(Event.DROPPED, full && subscribers.get(SMALL).dropWhenFull())) {
             copies.remove(SMALL);
         }
-        boolean refused = note(seen, Event.REFUSED, full && copies.containsKey(SMALL));
+        boolean refused = note(Event.REFUSED, full && copies.containsKey(SMALL));
         if (refused != (result instanceof Result.Refused)) {
             nodes.reportViolation(
                     "topic: " + result + " with " + expected.get(SMALL).size() + " in " + SMALL);
         } else if (!refused) {
-            note(seen, Event.SHARED, copies.size() > 2);
+            note(Event.SHARED, copies.size() > 2);
             keys.put(bodies.get(0).key(), time);
             copies.forEach((queue, own) -> expected.get(queue).addAll(own));
         }

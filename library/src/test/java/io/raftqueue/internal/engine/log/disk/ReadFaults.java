@@ -42,6 +42,7 @@ public final class ReadFaults {
 
     private final SimulatedDisk disk;
     private BiConsumer<Operation, String> observer = (operation, file) -> {};
+    private Runnable faultListener = () -> {};
     private long operations;
     private long faultAt = -1;
     private Kind kind;
@@ -64,6 +65,11 @@ public final class ReadFaults {
         kind = fault;
     }
 
+    /** Reports each operation that a fault hits, until {@link #end}. */
+    public void onFault(Runnable listener) {
+        faultListener = listener;
+    }
+
     /** Makes an operation fail on the file, until {@link #end}. */
     public void fail(Operation operation, String file) {
         failingOperation = operation;
@@ -77,6 +83,7 @@ public final class ReadFaults {
 
     public void end() {
         observer = (operation, file) -> {};
+        faultListener = () -> {};
         faultAt = -1;
         failingOperation = null;
         unhide.run();
@@ -94,6 +101,9 @@ public final class ReadFaults {
             hide(file);
         }
         boolean lasting = operation == failingOperation && (file.equals(failingFile) || DIRECTORY.equals(failingFile));
+        if (lasting || operations == faultAt) {
+            faultListener.run();
+        }
         if (lasting || isDue(Kind.FAIL_ONCE)) {
             throw new IOException("Input/output error");
         }

@@ -3,7 +3,10 @@ package io.raftqueue.internal.engine.log.disk;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.IntPredicate;
 
 /**
@@ -55,6 +58,10 @@ final class SimulatedContent {
     private boolean ownsCurrent;
     private int durableSize;
     private final List<PendingWrite> unforced = new ArrayList<>();
+    private Markers markers = new Markers();
+
+    /** The bits that were flipped and not overwritten since, by position. */
+    private final TreeMap<Integer, Integer> flips = new TreeMap<>();
 
     static SimulatedContent of(byte[] bytes, int size) {
         SimulatedContent content = new SimulatedContent();
@@ -65,9 +72,51 @@ final class SimulatedContent {
         return content;
     }
 
+    /** Returns the content that a killed process leaves behind, once the kernel has written it. */
+    SimulatedContent afterWriteBack() {
+        SimulatedContent after = of(bytes(), size);
+        after.flips.putAll(flips);
+        return after;
+    }
+
+    /** Flips bits in the page cache and on the medium, so that they outlast a power cut. Flipping them again restores them. */
     void flip(int at, int mask) {
         reach(at + 1);
         current[at] ^= (byte) mask;
+        if (at < durableSize) {
+            durable = Arrays.copyOf(durable, Math.max(durable.length, at + 1));
+            ownsDurable = true;
+            durable[at] ^= (byte) mask;
+        }
+        flips.merge(at, mask, (before, more) -> before.equals(more) ? null : before ^ more);
+    }
+
+    boolean isDamaged() {
+        return !flips.isEmpty();
+    }
+
+    void undoFlips() {
+        new TreeMap<>(flips).forEach(this::flip);
+    }
+
+    BitSet durableMarkers() {
+        return markers.numbersIn(this::asWritten);
+    }
+
+    Map<Integer, Integer> durableMarkerPositions() {
+        return markers.positionsIn(this::asWritten);
+    }
+
+    /** Returns the durable bytes without their damage, so that a flipped bit hides no marker. */
+    private byte[] asWritten() {
+        byte[] bytes = flips.isEmpty() ? durable : durable.clone();
+        flips.headMap(bytes.length).forEach((at, mask) -> bytes[at] ^= mask.byteValue());
+        return bytes;
+    }
+
+    /** Whether an fsync has to allocate space. */
+    boolean hasGrown() {
+        return size > durableSize;
     }
 
     private void reach(int end) {
@@ -113,6 +162,10 @@ final class SimulatedContent {
 
     void force() {
         for (PendingWrite pending : unforced) {
+            markers.onChanged(pending.position, pending.end());
+            if (!flips.isEmpty()) {
+                flips.subMap(pending.position, pending.end()).clear();
+            }
             if (pending.covers(durable)) {
                 durable = pending.bytes;
                 ownsDurable = false;
@@ -155,7 +208,11 @@ final class SimulatedContent {
                 at = to;
             }
         }
-        return SimulatedContent.of(bytes, end);
+        SimulatedContent after = of(bytes, end);
+        after.flips.putAll(flips);
+        after.markers = markers.copy();
+        unforced.forEach(pending -> after.markers.onChanged(pending.position, pending.end()));
+        return after;
     }
 
     /** Consumes the next bytes. Returns null if they are all zeros, which need no memory. */

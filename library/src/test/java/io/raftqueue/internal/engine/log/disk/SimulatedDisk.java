@@ -7,9 +7,14 @@ import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
 import java.nio.file.FileAlreadyExistsException;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.IntPredicate;
 import java.util.function.LongSupplier;
 
@@ -42,6 +47,27 @@ public final class SimulatedDisk implements DiskDirectory {
         }
     }
 
+    /**
+     * A file that outlasts both the process and a power cut.
+     *
+     * @param markers the {@link Markers} in its fsynced bytes, damaged or not; not to be modified
+     * @param damaged whether it has flipped bits
+     */
+    public record DurableFile(String name, BitSet markers, boolean damaged) {}
+
+    /**
+     * A fault that comes some operations after a certain one.
+     *
+     * @param verb how the operation begins, such as {@code rename}; empty for any
+     * @param file how the name of its file begins
+     */
+    public record Trigger(String verb, String file, int delay, Fault fault) {
+        boolean matches(String operation, Object... arguments) {
+            return operation.startsWith(verb)
+                    && Arrays.stream(arguments).anyMatch(each -> each instanceof String name && name.startsWith(file));
+        }
+    }
+
     private record NameChange(String removed, String added, SimulatedContent content) {
         void applyTo(Map<String, SimulatedContent> directory) {
             if (removed != null) {
@@ -61,6 +87,10 @@ public final class SimulatedDisk implements DiskDirectory {
     private final boolean tracing;
     private String rejectedPrefix;
     private long capacity = Long.MAX_VALUE / 4;
+    private long foreignBytes;
+    private boolean allocatesInFsync;
+    private Trigger trigger;
+    private Consumer<Fault> faultListener = fired -> {};
     private long operations;
     private long faultAt = -1;
     private Fault fault = Fault.POWER_CUT;
@@ -84,6 +114,34 @@ public final class SimulatedDisk implements DiskDirectory {
         faultAt = n == 0 ? -1 : operations + n;
         fault = newFault;
         return this;
+    }
+
+    /** Waits for the trigger, also across restarts, and then calls {@link #faultIn}. Null cancels that. */
+    public void faultAfter(Trigger next) {
+        trigger = next;
+    }
+
+    /** Reports each fault of {@link #faultIn} when it happens. */
+    public void onFault(Consumer<Fault> listener) {
+        faultListener = listener;
+    }
+
+    /** Lets another program take all the space except this much. */
+    public void fillAllBut(long freeBytes) {
+        foreignBytes = Math.max(foreignBytes, capacity - used - freeBytes);
+    }
+
+    public void deleteForeignFiles() {
+        foreignBytes = 0;
+    }
+
+    public boolean hasForeignFiles() {
+        return foreignBytes > 0;
+    }
+
+    /** Lets writes succeed on a full disk, and the next fsync fail and lose them, as on a network file system. */
+    public void allocateInFsync() {
+        allocatesInFsync = true;
     }
 
     public ReadFaults readFaults() {
@@ -142,9 +200,7 @@ public final class SimulatedDisk implements DiskDirectory {
      * in order.
      */
     public SimulatedDisk crash(IntPredicate survives) {
-        SimulatedDisk after = new SimulatedDisk(tracing);
-        after.capacity = capacity;
-        after.forceNanos = forceNanos;
+        SimulatedDisk after = emptyCopy();
         SimulatedContent.Decisions decisions = new SimulatedContent.Decisions();
         Map<String, SimulatedContent> kept = new TreeMap<>(durableNames);
         for (NameChange change : unsynced) {
@@ -158,10 +214,19 @@ public final class SimulatedDisk implements DiskDirectory {
 
     /** Returns the directory after the process is killed: nothing is lost, and the lock is free. */
     public SimulatedDisk killed() {
+        SimulatedDisk after = emptyCopy();
+        names.forEach((name, content) -> after.add(name, content.afterWriteBack()));
+        return after;
+    }
+
+    private SimulatedDisk emptyCopy() {
         SimulatedDisk after = new SimulatedDisk(tracing);
         after.capacity = capacity;
+        after.foreignBytes = foreignBytes;
+        after.allocatesInFsync = allocatesInFsync;
         after.forceNanos = forceNanos;
-        names.forEach((name, content) -> after.put(name, content.bytes()));
+        after.trigger = trigger;
+        after.faultListener = faultListener;
         return after;
     }
 
@@ -170,8 +235,7 @@ public final class SimulatedDisk implements DiskDirectory {
         off = false;
         lockedBy = null;
         open = 0;
-        faultAt = -1;
-        return this;
+        return faultIn(0, fault);
     }
 
     /** Durably stores a file, for injecting corruption. */
@@ -186,10 +250,41 @@ public final class SimulatedDisk implements DiskDirectory {
         used += content.size;
     }
 
-    /** Flips bits of a file that may be open. */
+    /** Flips bits of a file that may be open. They stay flipped until they are overwritten. */
     public void flip(String name, int at, int mask) {
         SimulatedContent content = names.get(name);
         content.flip(at, mask);
+    }
+
+    /** Restores all flipped bits, as the repair of a cable would. */
+    public void undoFlips() {
+        names.values().forEach(SimulatedContent::undoFlips);
+    }
+
+    /** Returns the names of the files, in order. Unlike {@link #list()}, it neither counts as an operation nor fails. */
+    public Set<String> names() {
+        return Collections.unmodifiableSet(names.keySet());
+    }
+
+    /** Returns the files that are in the directory now, and would be after any power cut. Temporary files do not count. */
+    public List<DurableFile> durableFiles() {
+        List<DurableFile> files = new ArrayList<>(names.size());
+        names.forEach((name, content) -> {
+            if (!name.endsWith(".tmp") && (durableNames.get(name) == content || hadDurableName(content))) {
+                files.add(new DurableFile(name, content.durableMarkers(), content.isDamaged()));
+            }
+        });
+        return files;
+    }
+
+    private boolean hadDurableName(SimulatedContent content) {
+        return durableNames.entrySet().stream()
+                .anyMatch(file -> file.getValue() == content && !file.getKey().endsWith(".tmp"));
+    }
+
+    /** Returns the number of each of the file's durable {@link Markers} by its position, in order. */
+    public Map<Integer, Integer> markerPositions(String name) {
+        return Collections.unmodifiableMap(names.get(name).durableMarkerPositions());
     }
 
     /** Returns the files whose names begin and end like this, in order. */
@@ -236,9 +331,14 @@ public final class SimulatedDisk implements DiskDirectory {
         if (tracing) {
             trace.add(String.format(operation, arguments));
         }
+        if (trigger != null && trigger.matches(operation, arguments)) {
+            faultIn(trigger.delay(), trigger.fault());
+            trigger = null;
+        }
         if (operations != faultAt) {
             return false;
         }
+        faultListener.accept(fault);
         switch (fault) {
             case POWER_CUT -> {
                 off = true;
@@ -343,7 +443,7 @@ public final class SimulatedDisk implements DiskDirectory {
 
     @Override
     public long usableBytes() {
-        return Math.max(0, capacity - used);
+        return Math.max(0, capacity - foreignBytes - used);
     }
 
     @Override
@@ -392,7 +492,7 @@ public final class SimulatedDisk implements DiskDirectory {
                 length = (length + 1) / 2;
             }
             int end = (int) position + length;
-            if (end > content.size && used - content.size + end > capacity) {
+            if (end > content.size && end - content.size > usableBytes() && !allocatesInFsync) {
                 throw new DiskFullException("No space left on device");
             }
             if (end > content.size && content.linked) {
@@ -423,6 +523,9 @@ public final class SimulatedDisk implements DiskDirectory {
             checkOpen();
             try {
                 fails("force %s", name);
+                if (allocatesInFsync && content.hasGrown() && used > capacity - foreignBytes) {
+                    throw new DiskFullException("No space left on device");
+                }
             } catch (IOException e) {
                 content.dropUnsynced();
                 throw e;

@@ -1,0 +1,35 @@
+package io.raftqueue.internal.engine.replica;
+
+/**
+ * The reasons for which the simulation waives a demand that was not met. Each is a sentence of the manual, which
+ * {@code NodeSimulationTest} looks up. A campaign reports how many schedules needed each.
+ */
+enum Excuse {
+    MAJORITY_LOST("library/docs/guarantees.md", "The cluster is available while a majority of its voters is up"),
+    PENDING_CHANGE("library/docs/design.md", "One hits between the two commits of a swap."),
+    LAST_COPY(
+            "server-launcher/docs/disaster-recovery.md",
+            "It is a single node, or every member has lost the same messages"),
+    COPIES_UNREACHABLE("server-launcher/docs/disaster-recovery.md", "The members that have the messages are down"),
+    DAMAGE_WITHOUT_A_LEADER("library/docs/design.md", "Without a leader the start fails."),
+    LEADER_CANNOT_SEND("library/docs/guarantees.md", "A leader whose disk hangs cannot send a snapshot"),
+    SLOW_LEADER("library/docs/guarantees.md", "leadership does not move while its heartbeats arrive"),
+    TAKE_FINDS_DAMAGE("library/docs/design.md", "a take that finds it loses those messages"),
+    RESERVE_USED_UP(
+            "server-launcher/docs/deployment.md",
+            "If that uses up the node's reserve, it responds with 507 until space is freed"),
+    NO_SPACE_FOR_SEND(
+            "server-launcher/docs/deployment.md", "A large send that was accepted before that never uses the reserve"),
+    NO_SPACE_FOR_REPAIR("server-launcher/docs/disaster-recovery.md", "The node has no space for the repaired messages"),
+    NO_SPACE_FOR_SNAPSHOT("library/docs/design.md", "Otherwise its readiness names the space that it needs.");
+
+    /** The page, from the root of the repository. */
+    final String page;
+
+    final String sentence;
+
+    Excuse(String page, String sentence) {
+        this.page = page;
+        this.sentence = sentence;
+    }
+}
