@@ -273,12 +273,13 @@ final class Server {
         election.start();
     }
 
+    /** Prefers the snapshot to its last entry, which no start has verified, and whose damage can be repaired later. */
     private void readTime() {
         long last = storage.lastIndex();
-        if (last >= storage.firstIndex()) {
-            storage.entries(last, last, 1).forEach(e -> time.onNewestEntry(e.term(), e.time()));
-        } else if (snapshot != null) {
+        if (snapshot != null && last <= snapshot.index()) {
             time.onNewestEntry(snapshot.term(), snapshot.time());
+        } else if (last >= storage.firstIndex()) {
+            storage.entries(last, last, 1).forEach(e -> time.onNewestEntry(e.term(), e.time()));
         }
     }
 

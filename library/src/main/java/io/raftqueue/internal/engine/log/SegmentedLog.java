@@ -245,7 +245,7 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
         parts.terms.truncateFrom(index);
         parts.internal.truncateFrom(index);
         parts.reader.invalidateCache();
-        Entry last = entry(index - 1);
+        Entry last = index - 1 > snapshotIndex() ? entry(index - 1) : null; // the snapshot's own may be damaged
         lastTime = last == null ? parts.snapshots.newest().snapshot().clusterTime() : last.time();
     }
 
