@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.replica;
 
+import java.util.List;
 import io.raftqueue.internal.engine.consensus.Configuration;
 import java.util.function.Predicate;
 
@@ -55,6 +56,15 @@ final class FaultBudget {
 
     private boolean isMajority(Configuration configuration, Predicate<SimulatedMember> counts) {
         return members.owners(configuration.voters()).stream().filter(counts).count() >= configuration.majority();
+    }
+
+    /** Whether damage has hit the last copy of a live body. A single node also needs those that are live in its snapshot. */
+    boolean hasLostLastCopy() {
+        List<SimulatedMember> all = members.owners(nodes.committed.configuration.members());
+        boolean aloneAndDamaged = all.size() == 1
+                && !all.get(0).up
+                && !custody.view(all.get(0)).damagedFiles().isEmpty();
+        return aloneAndDamaged || !hasCopies(m -> true);
     }
 
     /** Whether these members of the committed configuration have a clean copy of every live body. */

@@ -67,7 +67,7 @@ final class FullDiskDrain {
         if (!budget.hasMajority(budget::canStart)) {
             oracle.excuse(budget.hasMajority(m -> true) ? Excuse.DAMAGE_WITHOUT_A_LEADER : Excuse.PENDING_CHANGE);
             return;
-        } else if (!budget.hasCopies(m -> true)) {
+        } else if (budget.hasLostLastCopy()) {
             oracle.excuse(Excuse.LAST_COPY);
             return;
         }

@@ -19,7 +19,7 @@ final class IdleClusterCheck {
 
     private static final int MAX_WINDOWS = 20; // outcomes expire for 30 s, and a snapshot follows 20 s later
 
-    private static final int DISK = 176 << 10;
+    private static final int DISK = 144 << 10;
 
     /** The active one, the next one, the reserve, and one that the last snapshot ends in. */
     private static final int SEGMENTS = 4;
@@ -79,7 +79,7 @@ final class IdleClusterCheck {
         }
         for (SimulatedMember m : members) {
             ResourceUsage f = ResourceUsage.of(m);
-            require(m.name, f.disk(), DISK + SEGMENTS * f.segment() + retainedBytes(members), "bytes on disk");
+            require(m.name, f.disk(), DISK + SEGMENTS * f.segment() + retainedBytes(members) + oversize(m), "bytes on disk");
             require(m.name, f.files(), FILES, "files");
             require(m.name, f.open(), OPEN_FILES, "open files");
             require(
@@ -95,6 +95,15 @@ final class IdleClusterCheck {
             require(m.name, f.index(), maxIndexBytes(m), "bytes of memory for its log's index");
             require(m.name, f.calls(), 0, "open calls and unread takes");
         }
+    }
+
+    /** The active segment may have been created for a large entry that was never stored. */
+    private long oversize(SimulatedMember m) {
+        int largest = m.disk.list("log-", ".seg").stream()
+                .mapToInt(name -> m.disk.bytes(name).length)
+                .max()
+                .orElse(0);
+        return Math.max(0, largest - nodes.logOptions.segmentBytes());
     }
 
     /** The others retain entries for a member that is gone. */

@@ -130,7 +130,7 @@ record NodePlan(
     }
 
     long reserveBytes() {
-        return segmentBytes + MARGIN;
+        return (long) segmentBytes + MARGIN;
     }
 
     /** The size of a message of the backlog. A few dozen of them fill a small disk. */

@@ -95,7 +95,7 @@ final class NodeRecovery {
             return false;
         } else if (!budget.hasMajority(budget::canStart)) {
             oracle.excuse(Excuse.DAMAGE_WITHOUT_A_LEADER);
-        } else if (!budget.hasCopies(m -> true)) {
+        } else if (budget.hasLostLastCopy()) {
             oracle.excuse(Excuse.LAST_COPY);
             if (nodes.members.stream().noneMatch(this::reportsDamage) && anyFlips()) {
                 nodes.reportViolation("loss: no member reports the damage: " + nodes.describeMembers());
@@ -134,7 +134,7 @@ final class NodeRecovery {
             oracle.excuse(Excuse.PENDING_CHANGE);
         } else if (!oracle.budget.hasMajority(oracle.budget::canStart) && oracle.budget.hasMajority(m -> true)) {
             oracle.excuse(Excuse.DAMAGE_WITHOUT_A_LEADER);
-        } else if (!oracle.budget.hasCopies(m -> true)) {
+        } else if (oracle.budget.hasLostLastCopy()) {
             oracle.excuse(Excuse.LAST_COPY);
         } else {
             nodes.reportViolation(NodeSchedule.STUCK + "two minutes after all faults ended, "
