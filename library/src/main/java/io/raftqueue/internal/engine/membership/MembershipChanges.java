@@ -67,8 +67,8 @@ final class MembershipChanges {
     private final VoterChanges automatic;
     private final Map<MembershipTask.Key, MembershipTask> tasks = new LinkedHashMap<>();
     /**
-     * The outcomes of cancelled joins, and of removals that completed or waited in vain. They may be resent if their
-     * response was lost or late, and must not start again.
+     * The outcomes of cancelled joins, and of all removals. They may be resent if their response was lost or late, and
+     * must not start again.
      */
     private final Map<MembershipTask.Key, Verdict> finished = new LinkedHashMap<>() {
         @Override
@@ -207,6 +207,9 @@ final class MembershipChanges {
             }
             if (verdict != null) {
                 tasks.remove(task.key);
+                if (task.request.kind() == Admin.Kind.REMOVE) {
+                    finished.put(task.key, verdict);
+                }
                 respond(task, verdict);
             }
         }
@@ -430,11 +433,9 @@ final class MembershipChanges {
             if (!consensus.configurationCommitted()) {
                 return null;
             }
-            Verdict done = new Verdict(Status.DONE, "");
-            if (task.started) {
-                finished.put(task.key, done); // if this response is lost, the request is resent
-            }
-            return task.started ? done : new Verdict(Status.UNKNOWN_MEMBER, "no member is called " + task.request.id());
+            return task.started
+                    ? new Verdict(Status.DONE, "")
+                    : new Verdict(Status.UNKNOWN_MEMBER, "no member is called " + task.request.id());
         }
         if (current().without(target.incarnation()).voters().isEmpty()) {
             return conflict(
@@ -445,13 +446,8 @@ final class MembershipChanges {
                     + " is running with the voters option, so it would join again by itself: stop it first");
         }
         String objection = task.request.force() ? null : objectionToRemoving(target, now);
-        if (objection != null) {
-            if (now - task.deadline < 0) {
-                return null; // a repair or a snapshot may end it soon
-            }
-            Verdict refusal = conflict(objection);
-            finished.put(task.key, refusal); // a repetition of the request may cross this response
-            return refusal;
+        if (objection != null) { // a repair or a snapshot may end it soon
+            return now - task.deadline < 0 ? null : conflict(objection);
         }
         if (target.incarnation().equals(self.incarnation())) {
             reachability.transferLeadership(

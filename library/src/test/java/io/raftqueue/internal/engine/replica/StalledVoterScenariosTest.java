@@ -328,8 +328,27 @@ class StalledVoterScenariosTest {
             scenario.network = (to, message) -> !(message instanceof Admin request) || repetitions.add(request);
             assertRefused(remove(second, second, false), second);
             first.disk.capacity(1L << 40);
-            scenario.within(3, () -> first.core.consensus.commitIndex() == leader.core.consensus.commitIndex());
 
+            assertLateRepetitionRemovesNobody(repetitions);
+        }
+
+        @Test
+        void isNotCarriedOutAfterItsRefusalForLackOfAMajority() {
+            first.paused = true;
+            scenario.advance(4);
+            List<Admin> repetitions = new ArrayList<>();
+            scenario.network = (to, message) -> !(message instanceof Admin request) || repetitions.add(request);
+            CompletableFuture<JoinOutcome> removal = remove(second, second, false);
+            scenario.within(3, removal::isDone);
+            assertThat(failureOf(removal)).hasMessageContaining("bring members back");
+            first.paused = false;
+            scenario.step(20);
+
+            assertLateRepetitionRemovesNobody(repetitions);
+        }
+
+        private void assertLateRepetitionRemovesNobody(List<Admin> repetitions) {
+            scenario.within(3, () -> first.core.consensus.commitIndex() == leader.core.consensus.commitIndex());
             var late = new Envelope(
                     leader.core.consensus.configuration().clusterId(),
                     second.incarnation(),
