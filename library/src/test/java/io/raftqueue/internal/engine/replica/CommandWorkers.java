@@ -1,6 +1,7 @@
 package io.raftqueue.internal.engine.replica;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import io.raftqueue.StorageFullException;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.MessageBody;
 import io.raftqueue.internal.model.command.Result;
@@ -27,6 +28,19 @@ abstract class CommandWorkers implements SimulatedWorkers {
 
     final void submit(SimulatedMember at, Command command) {
         submit(at, command, result -> {});
+    }
+
+    /** Submits a send whose key is stored already. Its sender would take a refusal for proof that it is not. */
+    final void submitRetry(SimulatedMember at, Command send) {
+        submit(at, send);
+        var unused = calls.get(calls.size() - 1).result().whenComplete((result, failure) -> {
+            // Beyond admission, a member or a leader that cannot append the request has no way to find out.
+            if (failure instanceof StorageFullException
+                    && !failure.getMessage().contains("the disk of this node is full")
+                    && !failure.getMessage().contains("the leader's disk has no space")) {
+                nodes.reportViolation("capacity: " + at.name + " refuses the retry of a stored send: " + failure);
+            }
+        });
     }
 
     /** Submits the command. If it succeeds, {@link #processResults} passes its result on. */

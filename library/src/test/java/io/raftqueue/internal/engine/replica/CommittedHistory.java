@@ -225,6 +225,11 @@ final class CommittedHistory {
         return stats == null ? 0 : stats.depth();
     }
 
+    /** Returns the cluster time of the reference state. */
+    long time() {
+        return state.time();
+    }
+
     long termAt(long index) {
         return entries.get((int) index - 1).term();
     }

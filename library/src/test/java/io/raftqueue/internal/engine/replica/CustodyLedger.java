@@ -49,6 +49,9 @@ final class CustodyLedger {
         long damagedAt = NEVER;
         long recordedAt;
 
+        /** Whether damage, a read error or a permission has ever given it a reason to record missing bodies. */
+        boolean hadCause;
+
         /** How many bytes the damage of each file can have made unreadable. */
         final Map<String, Long> bytesAtStake = new HashMap<>();
 
@@ -133,6 +136,9 @@ final class CustodyLedger {
         }
         if (now.recordsDamage() && !before.recordsDamage()) {
             account.recordedAt = nodes.now;
+            if (!account.hadCause) {
+                nodes.reportViolation("health: " + m.name + " records damage, but nothing has touched its files");
+            }
         } else if (before.recordsDamage() && !now.recordsDamage() && !now.rejoining()) {
             nodes.coverage.add(CoverageEvent.REPAIRED);
         }
@@ -195,6 +201,11 @@ final class CustodyLedger {
         account.operations = m.disk.operations();
         account.view = DiskView.of(m.disk);
         account.damagedAt = nodes.now;
+        account.hadCause = true;
+    }
+
+    void onReadFault(SimulatedMember m) {
+        account(m).hadCause = true;
     }
 
     void onWiped(SimulatedMember m) {
@@ -220,16 +231,18 @@ final class CustodyLedger {
                     && account.known < report.index()
                     && report.bytes() <= m.disk.usableBytes() + m.disk.used();
             if (mayMakeRoom || view(m).rejoining()) {
-                account.permitted.or(keptElsewhere(m));
+                account.permitted.or(keptElsewhere(m, envelope.sender()));
+                account.hadCause = true;
             }
         }
     }
 
     /** Damage counts once its member has found it, and a fault may have come since the leader gave its permission. */
-    private BitSet keptElsewhere(SimulatedMember m) {
+    private BitSet keptElsewhere(SimulatedMember m, UUID leader) {
         var kept = new BitSet();
         for (SimulatedMember other : nodes.members) {
-            if (other != m) {
+            // A leader that is gone may have sent the permission before.
+            if (other != m && (!other.retired || other.incarnation().equals(leader))) {
                 DiskView view = view(other);
                 boolean found = view.recordsDamage() && nodes.now - account(other).recordedAt > NOTICE_NANOS;
                 kept.or(found ? view.clean() : view.present());
@@ -254,7 +267,7 @@ final class CustodyLedger {
     @Nullable
     Long damageRecordedSince(SimulatedMember m) {
         Account account = account(m);
-        return view(m).recordsDamage() && view(m).damagedFiles().size() == 1 && account.damagedAt < account.recordedAt
+        return view(m).recordsDamage() && view(m).damagedFiles().size() == 1 && account.damagedAt <= account.recordedAt
                 ? account.recordedAt
                 : null;
     }

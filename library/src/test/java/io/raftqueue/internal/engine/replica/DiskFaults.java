@@ -159,7 +159,7 @@ final class DiskFaults {
 
     /** The other faults hit the rejoin at random steps. */
     boolean damageAtStart(SimulatedMember m) {
-        if (!NodeTraffic.acceptsCalls(m) || !oracle.budget.survivesLossOf(m)) {
+        if (!NodeTraffic.acceptsCalls(m) || oracle.custody.view(m).hasDamage() || !oracle.budget.survivesLossOf(m)) {
             return false;
         }
         nodes.crash(m, false);
@@ -167,10 +167,8 @@ final class DiskFaults {
         m.disk = m.disk.killed();
         StartupDamage kind = oneOf(List.of(StartupDamage.values()));
         nodes.log(() -> m.name + " gets damage in " + kind);
-        if (!oracle.custody.view(m).hasDamage()) {
-            kind.apply(m.disk);
-            oracle.custody.onDamaged(m);
-        }
+        kind.apply(m.disk);
+        oracle.custody.onDamaged(m);
         nodes.start(m);
         if (random.nextBoolean()) {
             m.disk.faultIn(random.nextInt(120), Fault.POWER_CUT);

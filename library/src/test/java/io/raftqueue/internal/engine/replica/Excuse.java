@@ -6,7 +6,7 @@ package io.raftqueue.internal.engine.replica;
  */
 enum Excuse {
     MAJORITY_LOST("library/docs/guarantees.md", "The cluster is available while a majority of its voters is up"),
-    PENDING_CHANGE("library/docs/design.md", "One hits between the two commits of a swap."),
+    PENDING_CHANGE("library/docs/design.md", "A voter that failed a moment ago still looks live."),
     LAST_COPY(
             "server-launcher/docs/disaster-recovery.md",
             "It is a single node, or every member has lost the same messages"),

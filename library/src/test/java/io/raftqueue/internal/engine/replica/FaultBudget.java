@@ -1,12 +1,13 @@
 package io.raftqueue.internal.engine.replica;
 
-import java.util.List;
 import io.raftqueue.internal.engine.consensus.Configuration;
+import java.util.List;
 import java.util.function.Predicate;
 
 /**
  * The only guard between faults. It skips one that would permanently destroy a majority, or the last clean copy of a body,
- * because nothing could be demanded afterwards. A {@linkplain NodePlan#reckless reckless} plan has no budget for those.
+ * because nothing could be demanded afterwards. A {@linkplain NodePlan#reckless reckless} plan applies it only to wipes and to damage at the start,
+ * which could otherwise form a second cluster or be beyond undoing.
  */
 final class FaultBudget {
     private final SimulatedNodes nodes;

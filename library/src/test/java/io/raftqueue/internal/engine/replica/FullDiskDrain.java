@@ -64,8 +64,10 @@ final class FullDiskDrain {
 
     private void fail(SimulatedMember consumer) {
         FaultBudget budget = oracle.budget;
-        if (!budget.hasMajority(budget::canStart)) {
-            oracle.excuse(budget.hasMajority(m -> true) ? Excuse.DAMAGE_WITHOUT_A_LEADER : Excuse.PENDING_CHANGE);
+        if (!budget.hasMajority(m -> true)) {
+            return; // no disk is to blame, so the recovery judges this
+        } else if (!budget.hasMajority(budget::canStart)) {
+            oracle.excuse(Excuse.DAMAGE_WITHOUT_A_LEADER);
             return;
         } else if (budget.hasLostLastCopy()) {
             oracle.excuse(Excuse.LAST_COPY);

@@ -79,7 +79,11 @@ final class IdleClusterCheck {
         }
         for (SimulatedMember m : members) {
             ResourceUsage f = ResourceUsage.of(m);
-            require(m.name, f.disk(), DISK + SEGMENTS * f.segment() + retainedBytes(members) + oversize(m), "bytes on disk");
+            require(
+                    m.name,
+                    f.disk(),
+                    DISK + SEGMENTS * f.segment() + retainedBytes(members) + oversize(m),
+                    "bytes on disk");
             require(m.name, f.files(), FILES, "files");
             require(m.name, f.open(), OPEN_FILES, "open files");
             require(

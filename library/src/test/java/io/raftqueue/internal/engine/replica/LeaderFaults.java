@@ -27,9 +27,11 @@ final class LeaderFaults {
     boolean cutOffWithTail() {
         for (SimulatedMember m : nodes.members) {
             if (m.leads() && SimulatedNodes.isRunning(m)) {
-                nodes.clients.send(0, m);
-                nodes.clients.take(0, m);
-                nodes.run(m, m::flush);
+                for (int entries = 1 << random.nextInt(5); entries > 0 && m.up; entries--) {
+                    nodes.clients.send(0, m);
+                    nodes.clients.take(0, m);
+                    nodes.run(m, m::flush);
+                }
                 if (m.up && random.nextBoolean()) {
                     nodes.isolate(m);
                 } else if (m.up) {

@@ -19,6 +19,7 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Simulated clients that send messages of all sizes to short-lived queues, take them in batches and return some. They
@@ -39,7 +40,7 @@ final class LoadClients {
             Command command,
             List<Sent> messages,
             long called,
-            long calledAt,
+            @Nullable Long damageRecordedAt,
             CompletableFuture<Result> result) {}
 
     private static final class QueueModel {
@@ -130,7 +131,7 @@ final class LoadClients {
     @CanIgnoreReturnValue
     private CompletableFuture<Result> submit(SimulatedMember at, Command command, List<Sent> messages) {
         CompletableFuture<Result> result = new CompletableFuture<>();
-        calls.add(new Call(at, command, messages, ++order, nodes.now, result));
+        calls.add(new Call(at, command, messages, ++order, at.damageRecordedAt(), result));
         at.submit(command, result, timeoutNanos);
         return result;
     }
@@ -202,7 +203,8 @@ final class LoadClients {
         for (int i = 0; i < run.count(); i++) {
             MessageBody message = c.at().readBody(run.bodyQueue(), run.firstBody() + i);
             if (message == null) {
-                if (c.at().explainsLostTake(c.calledAt()) || nodes.now - c.at().installedAt < SNAPSHOT_GRACE_NANOS) {
+                if (c.at().explainsLostTake(c.damageRecordedAt())
+                        || nodes.now - c.at().installedAt < SNAPSHOT_GRACE_NANOS) {
                     queue(c.command()).unknownTakes++; // a fault or an installation came before the body was read
                     continue;
                 }

@@ -24,6 +24,9 @@ final class MemberLedger {
     /** A leader notices a failure after 3 s, which take longer on a slow clock. */
     private static final long NOTICE_NANOS = 3_500 * SimulatedNodes.MILLI;
 
+    /** A voter is lost after 3 s at the earliest, which pass sooner on a fast clock. Ticks blur that further. */
+    private static final long LOSS_NANOS = 2_300 * SimulatedNodes.MILLI;
+
     /** What one leader has seen of a member. */
     private static final class Evidence {
         long durable;
@@ -109,9 +112,16 @@ final class MemberLedger {
         if (term == null || leader.core.consensus.role() != RaftRole.LEADER || next.equals(term.configuration)) {
             return;
         }
+        long liveSince = nodes.now - NOTICE_NANOS;
+        for (Member before : term.configuration.voters()) {
+            Member demoted = next.member(before.incarnation());
+            if (demoted != null && !demoted.voter() && isLost(before, term)) {
+                liveSince = Math.max(liveSince, evidence(term, before.incarnation()).storedAt + LOSS_NANOS);
+            }
+        }
         Set<UUID> unsuspected = new HashSet<>();
         for (Member voter : next.voters()) {
-            if (nodes.now - evidence(term, voter.incarnation()).storedAt <= NOTICE_NANOS) {
+            if (evidence(term, voter.incarnation()).storedAt >= liveSince) {
                 unsuspected.add(voter.incarnation());
             }
         }
@@ -122,6 +132,12 @@ final class MemberLedger {
             }
         }
         term.configuration = next;
+    }
+
+    /** Whether only its absence can be why this voter is demoted. */
+    private boolean isLost(Member voter, Term term) {
+        return term.configuration.voters().size() == plan.voters()
+                && nodes.members.stream().noneMatch(m -> m.name.equals(voter.id()) && m.hasAnnouncedShutdown);
     }
 
     /** No removal is forced, so none may take the only copy that is not known to be damaged. */

@@ -101,8 +101,8 @@ final class NodeClients {
     private void submit(int client, SimulatedMember at, int queue, long value, Command command, long millis) {
         CompletableFuture<Result> result = new CompletableFuture<>();
         int start = ClientSession.nonce(at.core.session.epoch());
-        SimulatedCall call =
-                new SimulatedCall(client, at, at.incarnation(), start, queue, value, ++order, nodes.now, result);
+        SimulatedCall call = new SimulatedCall(
+                client, at, at.incarnation(), start, queue, value, ++order, at.damageRecordedAt(), result);
         calls.add(call);
         if (!call.take()) {
             sends.add(call);
@@ -186,7 +186,7 @@ final class NodeClients {
 
     private void onTaken(SimulatedCall c, Result.Taken t, @Nullable MessageBody body) {
         // The caller learns that a fault or an installed snapshot came before the body was read.
-        if (body == null && (c.at().explainsLostTake(c.calledAt()) || c.at().installedAt == nodes.now)) {
+        if (body == null && (c.at().explainsLostTake(c.damageRecordedAt()) || c.at().installedAt == nodes.now)) {
             markUnknown(c);
             return;
         }
@@ -237,15 +237,20 @@ final class NodeClients {
         }
     }
 
-    /** Runs the checks that need the complete history. */
-    void verify() {
-        resolveUnknownTakes();
+    /** Runs the checks that hold even if the queues could not be drained. */
+    void verifySends() {
         checkOrderOfEachCaller();
         for (SimulatedCall c : reportedNotApplied) {
             if (!c.take() && nodes.committed.idOf(c.value()) != null) {
                 nodes.reportViolation("not applied: reported to " + c + ", but it was");
             }
         }
+    }
+
+    /** Runs the checks that need the complete history. */
+    void verify() {
+        resolveUnknownTakes();
+        verifySends();
         for (TakenMessage out : nodes.historyMutation.apply(takenMessages)) {
             histories.get(out.queue()).taken(out.value(), out.called(), out.returned());
         }

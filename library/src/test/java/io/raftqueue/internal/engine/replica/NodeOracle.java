@@ -17,9 +17,6 @@ final class NodeOracle {
     /** A repair that follows a passing read error has ended by then. */
     private static final long READ_FAULT_NANOS = 45_000 * SimulatedNodes.MILLI;
 
-    /** A take that was submitted this long after the record of the damage must have waited for the repair. */
-    private static final long SURVEY_NANOS = 500 * SimulatedNodes.MILLI;
-
     final NodePlan plan;
     final LiveBodies live;
     final CustodyLedger custody;
@@ -113,6 +110,7 @@ final class NodeOracle {
     void onReadFault(SimulatedMember m) {
         nodes.log(() -> "a read of " + m.name + " goes wrong");
         readFaultAt.put(m, nodes.now);
+        custody.onReadFault(m);
         prepareRecord(NodeFault.READ_ERROR).run();
     }
 
@@ -150,10 +148,13 @@ final class NodeOracle {
         return custody.view(m).hasDamage() || hadReadFault(m);
     }
 
-    /** Judges a take whose body was unreadable. If the damage was recorded earlier, the take should have waited. */
-    void onTakeLost(SimulatedMember m, long submittedAt) {
-        Long recordedAt = custody.damageRecordedSince(m);
-        if (recordedAt != null && submittedAt - recordedAt > SURVEY_NANOS && !hadReadFault(m)) {
+    /**
+     * Judges a take whose body was unreadable. If the damage was recorded earlier, the take should have waited.
+     *
+     * @param recordedAt the result of {@link CustodyLedger#damageRecordedSince} when the take was submitted
+     */
+    void onTakeLost(SimulatedMember m, @Nullable Long recordedAt) {
+        if (recordedAt != null && recordedAt.equals(custody.damageRecordedSince(m)) && !hadReadFault(m)) {
             nodes.reportViolation("loss: a take at " + m.name + " has removed a message that it knew to be damaged");
         }
         excuse(Excuse.TAKE_FINDS_DAMAGE);

@@ -37,6 +37,9 @@ final class NodeRecovery {
         Configuration committed = nodes.committed.configuration;
         if (oracle.members.owners(committed.voters()).size() < committed.majority()) {
             oracle.excuse(Excuse.MAJORITY_LOST);
+            if (!oracle.plan.reckless()) {
+                nodes.reportViolation("voters: the majority is gone, although no fault has overdrawn the budget");
+            }
             return false;
         }
         new FullDiskDrain(nodes, traffic).run();
@@ -119,7 +122,7 @@ final class NodeRecovery {
     }
 
     private boolean reportsDamage(SimulatedMember m) {
-        return nodes.coverage.contains(CoverageEvent.STOPPED_ON_DAMAGE)
+        return (!m.up && !m.retired && oracle.custody.view(m).hasDamage())
                 || m.search != null
                 || (m.up
                         && NodeHealthCheck.issuesOf(m).stream()
@@ -142,7 +145,7 @@ final class NodeRecovery {
         }
     }
 
-    /** Every instance must be a ready member again, unless it was removed and lacks the {@code voters} option, and the votes must be with those that run. */
+    /** The instances must be ready members again, and the votes with those that run. A removed one may stay out. */
     private void awaitMembership() {
         boolean settled = traffic.within(MEMBERSHIP_MILLIS, () -> {
             nodes.supervise();

@@ -103,6 +103,8 @@ final class NodeSchedule {
         if (drained && nodes.violations.isEmpty()) {
             nodes.clients.verify();
             traffic.queues.verify();
+        } else if (nodes.violations.isEmpty()) {
+            nodes.clients.verifySends();
         }
         return new Outcome(
                 seed,
@@ -158,11 +160,15 @@ final class NodeSchedule {
         }
     }
 
-    /** Most activities are too short for a fault at a random step to hit them. */
+    /** Most activities are too short for a fault or a take at a random step to hit them. */
     private void interruptActivity() {
         SimulatedMember busy = oracle.busy;
-        if (busy != null && random.nextInt(3) == 0) {
+        int roll = random.nextInt(6);
+        if (busy != null && roll < 2) {
             faults.interrupt(busy);
+        } else if (busy != null && roll < 4 && oracle.hadDiskFault(busy) && NodeTraffic.acceptsCalls(busy)) {
+            var unused = traffic.queues.takeFromBacklog(busy, 1 << random.nextInt(6));
+            nodes.run(busy, busy::flush);
         }
         oracle.busy = null;
     }

@@ -34,7 +34,8 @@ final class Rollouts {
             return false;
         }
         if (oracle.plan.voters() == 0 || oracle.members.isListed(first)) {
-            close(List.of(first));
+            nodes.shutDown(first);
+            var unused = traffic.within(GRACE_PERIOD_MILLIS, () -> !first.up);
             if (!first.up) {
                 nodes.start(first);
             }
@@ -103,10 +104,5 @@ final class Rollouts {
         nodes.coverage.add(CoverageEvent.INSTANCE_REPLACED);
         old.forEach(membership::retire);
         return true;
-    }
-
-    private void close(List<SimulatedMember> members) {
-        members.forEach(nodes::shutDown);
-        var unused = traffic.within(GRACE_PERIOD_MILLIS, () -> members.stream().noneMatch(m -> m.up));
     }
 }

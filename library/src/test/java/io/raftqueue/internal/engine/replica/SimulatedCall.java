@@ -3,6 +3,7 @@ package io.raftqueue.internal.engine.replica;
 import io.raftqueue.internal.model.command.Result;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A call on one member, as a client sees it.
@@ -12,7 +13,7 @@ import java.util.concurrent.CompletableFuture;
  * @param node the member's incarnation
  * @param start identifies the run of the member's data directory
  * @param called its place in the order of all calls and results
- * @param calledAt the simulated time
+ * @param damageRecordedAt since when the member had known of its damage, or null
  */
 record SimulatedCall(
         int client,
@@ -22,7 +23,7 @@ record SimulatedCall(
         int queue,
         long value,
         long called,
-        long calledAt,
+        @Nullable Long damageRecordedAt,
         CompletableFuture<Result> result) {
     boolean take() {
         return value < 0;

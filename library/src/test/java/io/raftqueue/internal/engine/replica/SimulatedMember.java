@@ -111,6 +111,9 @@ final class SimulatedMember extends NoOpEvents {
     @Nullable
     SimulatedShutdown shutdown;
 
+    /** Whether it has ever announced a shutdown. */
+    boolean hasAnnouncedShutdown;
+
     boolean up;
 
     /** When it last started. */
@@ -209,10 +212,16 @@ final class SimulatedMember extends NoOpEvents {
         return isOff() || (nodes.oracle != null && nodes.oracle.hadDiskFault(this));
     }
 
+    /** See {@link CustodyLedger#damageRecordedSince}. */
+    @Nullable
+    Long damageRecordedAt() {
+        return nodes.oracle == null ? null : nodes.oracle.custody.damageRecordedSince(this);
+    }
+
     /** Returns whether a fault explains why the body of a take is unreadable, and lets the oracle judge the loss. */
-    boolean explainsLostTake(long submittedAt) {
+    boolean explainsLostTake(@Nullable Long damageRecordedAt) {
         if (!isOff() && mayLackBodies()) {
-            nodes.oracle.onTakeLost(this, submittedAt);
+            nodes.oracle.onTakeLost(this, damageRecordedAt);
         }
         return mayLackBodies();
     }

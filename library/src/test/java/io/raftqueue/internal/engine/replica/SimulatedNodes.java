@@ -65,7 +65,7 @@ final class SimulatedNodes {
 
     final List<SimulatedWorkers> workers = new ArrayList<>();
 
-    /** Set by tests that damage logs. Without it, a start that finds damage is a violation. */
+    /** Checks that no member forgets. Without it, a start that finds damage is a violation. */
     @Nullable
     Promises promises;
     /** Set by a {@link NodeSchedule}. */
@@ -109,7 +109,7 @@ final class SimulatedNodes {
     boolean forwardsReads = true;
     /** Mutant switch: if false, a stalled member keeps reporting its last status as current. */
     boolean statusAges = true;
-    /** Mutant hook that is called on each tick of a member. */
+    /** Called on each tick of a member. */
     Consumer<SimulatedMember> onTick = m -> {};
     /** Intercepts each message that is sent. Returning null drops it. */
     UnaryOperator<PeerMessage.@Nullable Envelope> interceptor = UnaryOperator.identity();
@@ -446,6 +446,7 @@ final class SimulatedNodes {
     void shutDown(SimulatedMember m) {
         if (m.shutdown == null) {
             log(() -> m.name + " begins to shut down");
+            m.hasAnnouncedShutdown = true;
             m.shutdown = new SimulatedShutdown(m);
         }
     }

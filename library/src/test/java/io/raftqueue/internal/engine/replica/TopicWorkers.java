@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Publishers that repeat their keyed batches on any member, subscribers that come and go, one that is often full, and one
@@ -48,6 +49,9 @@ final class TopicWorkers extends CommandWorkers implements CommittedHistory.Comm
 
     /** The cluster time at which each key was stored. */
     private final Map<String, Long> keys = new HashMap<>();
+
+    /** A member that lags is the most likely to miss this one. */
+    private @Nullable Command lastStored;
 
     private boolean limited;
     private long nextValue = 1;
@@ -84,7 +88,9 @@ final class TopicWorkers extends CommandWorkers implements CommittedHistory.Comm
             published.add(batch());
             submit(at, published.get(published.size() - 1));
         } else if (roll < 45 && !published.isEmpty()) {
-            submit(at, published.get(nodes.random.nextInt(published.size())));
+            repeat(at, published.get(nodes.random.nextInt(published.size())));
+        } else if (roll < 50 && lastStored != null) {
+            repeat(at, lastStored);
         } else if (roll < 60) {
             String filter = nodes.random.nextBoolean() ? "kind=*" : "kind=1,2";
             submit(at, subscribe(subscriber(queue, nodes.random.nextBoolean(), filter)));
@@ -92,6 +98,15 @@ final class TopicWorkers extends CommandWorkers implements CommittedHistory.Comm
             submit(at, new Unsubscribe(TOPIC, queue));
         } else {
             submit(at, new Command.Take(queue, 1 + nodes.random.nextInt(8)));
+        }
+    }
+
+    private void repeat(SimulatedMember at, Command send) {
+        Long storedAt = keys.get(send.body(0).key());
+        if (storedAt != null && nodes.committed.time() - storedAt < Setting.DEDUPLICATION_WINDOW.initial() / 2) {
+            submitRetry(at, send);
+        } else {
+            submit(at, send);
         }
     }
 
@@ -160,6 +175,7 @@ final class TopicWorkers extends CommandWorkers implements CommittedHistory.Comm
         } else if (!refused) {
             note(Event.SHARED, copies.size() > 2);
             keys.put(bodies.get(0).key(), time);
+            lastStored = send;
             copies.forEach((queue, own) -> expected.get(queue).addAll(own));
         }
     }
