@@ -380,12 +380,7 @@ public final class Consensus {
 
     /** Returns the other members that {@link #configuration()} removes, until it is committed. */
     public List<Member> leavingMembers() {
-        Configuration before = configurationCommitted() ? null : server.configurations.beforeNewest();
-        return before == null
-                ? List.of()
-                : before.without(server.self).members().stream()
-                        .filter(former -> member(former.incarnation()) == null)
-                        .toList();
+        return server.leavingMembers();
     }
 
     /** Whether this server is the leader and the no-op of its term is committed. */

@@ -379,6 +379,11 @@ final class Leadership {
                 followers.put(m.incarnation(), new FollowerProgress(m, server.storage.lastIndex() + 1, server.now));
             }
         }
+        // A repair that the removal waits for may need their bodies, which they find only if they know the commit
+        // index.
+        for (Member m : server.leavingMembers()) {
+            followers.putIfAbsent(m.incarnation(), new FollowerProgress(m, server.storage.lastIndex() + 1, server.now));
+        }
         for (FollowerProgress f : followers.values()) {
             if (f.removedBy == 0 && c.member(f.member.incarnation()) == null) {
                 f.removedBy = server.configurations.newestIndex();
@@ -386,11 +391,12 @@ final class Leadership {
         }
     }
 
-    /** Whether a removed server has learned of its removal or has been unresponsive for too long. */
+    /** Whether a removed server has learned that its removal is committed, or has been unresponsive for too long since. */
     private boolean canForget(FollowerProgress f) {
         boolean notified = f.match >= f.removedBy && f.commitSent >= f.removedBy;
-        return notified
-                || server.now - f.lastContactAt > server.options.quorumTimeout().toNanos();
+        boolean unresponsive =
+                server.now - f.lastContactAt > server.options.quorumTimeout().toNanos();
+        return notified || (unresponsive && server.commitIndex >= f.removedBy);
     }
 
     /** See {@link Consensus#nanosSinceStored}. */

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.consensus;
 
+import java.util.List;
 import java.util.UUID;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -113,6 +114,17 @@ final class Server {
         Configuration now = configurations.newest();
         Configuration before = configurations.beforeNewest();
         return now == null || now.member(server) != null || (before != null && before.member(server) != null);
+    }
+
+    /** See {@link Consensus#leavingMembers}. */
+    List<Member> leavingMembers() {
+        Configuration newest = configurations.newest();
+        Configuration before = configurations.newestIndex() <= commitIndex ? null : configurations.beforeNewest();
+        return newest == null || before == null
+                ? List.of()
+                : before.without(self).members().stream()
+                        .filter(former -> newest.member(former.incarnation()) == null)
+                        .toList();
     }
 
     /** Returns the current time plus a random duration within the bounds. */

@@ -205,6 +205,22 @@ class RepairScenariosTest {
         scenario.within(5, leader.core.consensus::configurationCommitted);
     }
 
+    /** A member finds only the bodies of entries that it knows to be committed, and a power cut can make it forget that. */
+    @Test
+    void aNewLeaderTellsALeavingMemberTheCommitIndex() {
+        SimulatedMember leaving = beginRemovalBesideLaggingFollower(CommandCodec.LEVEL);
+        scenario.nodes.crash(leaving, false);
+        scenario.nodes.restart(leader);
+        scenario.within(30, leader::leads);
+        scenario.advance(5); // longer than a leader waits for a member whose removal is committed
+
+        leaving.start();
+        scenario.advance(1);
+
+        assertThat(leader.core.consensus.configurationCommitted()).isFalse();
+        assertThat(leaving.core.consensus.leader()).isEqualTo(leader.incarnation());
+    }
+
     /** The network accepts large frames only from peers, and compares their certificates with their ids. */
     @Test
     void aLeavingMemberIsAPeerUntilItsRemovalIsCommitted() {
