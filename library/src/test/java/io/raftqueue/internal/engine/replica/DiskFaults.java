@@ -4,6 +4,9 @@ import io.raftqueue.internal.engine.log.disk.ReadFaults.Kind;
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk.Fault;
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk.Trigger;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Collections;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
@@ -122,7 +125,33 @@ final class DiskFaults {
     }
 
     boolean damage(SimulatedMember m) {
-        String kind = oneOf(DAMAGED_KINDS);
+        // Some kinds of files may be absent.
+        return (random.nextBoolean() && damageRarestBody(m))
+                || damage(m, oneOf(DAMAGED_KINDS))
+                || damage(m, oneOf(DAMAGED_KINDS));
+    }
+
+    /** A repair has the least choice for a body that some member lacks. */
+    private boolean damageRarestBody(SimulatedMember m) {
+        BitSet rare = new BitSet();
+        for (SimulatedMember other : oracle.members.owners(nodes.committed.configuration.voters())) {
+            rare.or(other == m ? new BitSet() : oracle.custody.withoutCleanCopy(List.of(other)));
+        }
+        List<String> newestFirst = new ArrayList<>(m.disk.names());
+        Collections.reverse(newestFirst);
+        for (String file : newestFirst) {
+            if (file.matches("(log|carried)-.*seg") && !mayLookTorn(m.disk, file)) {
+                for (var marker : m.disk.markerPositions(file).entrySet()) {
+                    if (rare.get(marker.getValue())) {
+                        return flip(m, file, marker.getKey() - 1);
+                    }
+                }
+            }
+        }
+        return false;
+    }
+
+    private boolean damage(SimulatedMember m, String kind) {
         List<String> files = m.disk.names().stream()
                 .filter(name -> name.matches(kind) && !name.startsWith("damaged-") && !mayLookTorn(m.disk, name))
                 .toList();
@@ -140,6 +169,10 @@ final class DiskFaults {
                 .map(marker -> marker.getKey() - 1)
                 .toList();
         int at = liveBodies.isEmpty() || random.nextInt(3) == 0 ? random.nextInt(size) : oneOf(liveBodies);
+        return flip(m, file, at);
+    }
+
+    private boolean flip(SimulatedMember m, String file, int at) {
         int mask = random.nextBoolean() ? 0xFF : 1 << random.nextInt(Byte.SIZE);
         boolean done = oracle.custody.tryDamage(m, file, at, mask, oracle.budget::allowsPresentState);
         nodes.log(() -> m.name + (done ? " gets" : " is spared") + " flipped bits in " + file + " at " + at);

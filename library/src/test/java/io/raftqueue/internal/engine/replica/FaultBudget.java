@@ -22,9 +22,9 @@ final class FaultBudget {
         this.members = members;
     }
 
-    /** Whether the fault that has just been tried may stay. */
+    /** Whether the damage that has just been tried may stay. A running leader can repair it before it ever restarts. */
     boolean allowsPresentState() {
-        return plan.reckless() || (hasMajority(this::canStart) && hasCopies(m -> true));
+        return plan.reckless() || (hasMajority(m -> m.leads() || canStart(m)) && hasCopies(m -> true));
     }
 
     /** Whether the member may be lost with its directory. */

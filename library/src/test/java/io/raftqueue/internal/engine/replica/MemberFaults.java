@@ -85,9 +85,17 @@ final class MemberFaults {
         return true;
     }
 
-    /** Never with force, so it needs no budget: the leader has to refuse a removal that would do harm. */
-    boolean remove(SimulatedMember other) {
+    /**
+     * Removes this member, or a working follower, which the cluster may well need. It never uses force, so it needs no budget:
+     * the leader has to refuse a removal that would do harm.
+     */
+    boolean remove(SimulatedMember any) {
         SimulatedMember via = nodes.any();
+        List<SimulatedMember> needed = oracle.members.workingVoters(nodes.committed.configuration).stream()
+                .filter(m -> !m.leads())
+                .toList();
+        SimulatedMember other =
+                needed.isEmpty() || random.nextBoolean() ? any : needed.get(random.nextInt(needed.size()));
         // Most removals wait for some trouble, because each leaves a smaller cluster to the later faults.
         if (!NodeTraffic.acceptsCalls(via) || (oracle.members.isHealthy() && random.nextInt(4) > 0)) {
             return false;

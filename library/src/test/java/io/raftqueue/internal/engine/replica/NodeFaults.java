@@ -94,7 +94,7 @@ final class NodeFaults {
             case SLOW_DISK -> disks.slowDown(m);
             case FULL_DISK -> disks.fill(m);
             case FLOOD -> disks.flood();
-            case DAMAGE -> disks.damage(m) || disks.damage(m) || disks.damage(m); // some kinds of files may be absent
+            case DAMAGE -> disks.damage(m);
             case DAMAGE_AT_START -> disks.damageAtStart(m);
             case WIPE -> membership.wipe(m);
             case LOST_MACHINE -> membership.lose(m);
@@ -194,6 +194,11 @@ final class NodeFaults {
                 var unused = traffic.queues.sendToBacklog(leader, messageBytes);
                 traffic.step(10);
             }
+        }
+        SimulatedMember leader = nodes.servingLeader();
+        if (leader != null && random.nextBoolean()) { // while only some members have those messages
+            inject(leader);
+            inject(nodes.any());
         }
         return true;
     }
