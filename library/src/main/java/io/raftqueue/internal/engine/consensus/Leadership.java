@@ -391,12 +391,13 @@ final class Leadership {
         }
     }
 
-    /** Whether a removed server has learned that its removal is committed, or has been unresponsive for too long since. */
+    /** Whether the removal of a server is committed, and it has learned that, is unresponsive or would need a snapshot. */
     private boolean canForget(FollowerProgress f) {
         boolean notified = f.match >= f.removedBy && f.commitSent >= f.removedBy;
         boolean unresponsive =
                 server.now - f.lastContactAt > server.options.quorumTimeout().toNanos();
-        return notified || (unresponsive && server.commitIndex >= f.removedBy);
+        boolean needsSnapshot = f.state == FollowerProgress.State.SNAPSHOT;
+        return notified || ((unresponsive || needsSnapshot) && server.commitIndex >= f.removedBy);
     }
 
     /** See {@link Consensus#nanosSinceStored}. */

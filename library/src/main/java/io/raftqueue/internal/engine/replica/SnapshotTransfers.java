@@ -460,10 +460,11 @@ final class SnapshotTransfers {
         throttle.tick(!outgoing.isEmpty(), now);
         for (Map.Entry<UUID, Outgoing> e : List.copyOf(outgoing.entrySet())) {
             Outgoing transfer = e.getValue();
-            if (now - transfer.progressAt >= TIMEOUT_NANOS) {
+            boolean removed = !membership.isPeer(e.getKey());
+            if (removed || now - transfer.progressAt >= TIMEOUT_NANOS) {
                 outgoing.remove(e.getKey());
                 close(transfer);
-                if (transfer.stalled) {
+                if (transfer.stalled && !removed) {
                     backoffUntil.put(e.getKey(), now + STALLED_PAUSE_NANOS);
                 }
                 consensus.snapshotFailed(e.getKey(), now);

@@ -14,6 +14,7 @@ import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.internal.engine.consensus.RaftMessage.AppendRequest;
+import io.raftqueue.internal.engine.consensus.RaftMessage.Heartbeat;
 import io.raftqueue.internal.engine.net.PeerMessage;
 import io.raftqueue.internal.engine.net.PeerMessage.Admin;
 import io.raftqueue.internal.engine.replica.status.PublishedStatus;
@@ -322,6 +323,43 @@ class RemovalScenariosTest {
         scenario.advance(10);
 
         assertThat(members(scenario.leader())).isEqualTo(2);
+    }
+
+    /** After a restart, the leader takes the removal for pending until it commits an entry. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void restartedLeaderForgetsRemovedMemberThatNeedsASnapshot(boolean transferBegins) {
+        SimulatedMember removed = scenario.followers().get(0);
+        SimulatedMember other = scenario.followers().get(1);
+        scenario.nodes.crash(removed, false);
+        scenario.sendInTurn(leader, 60, 2_000, 10);
+        scenario.apply(leader, new Command.Purge(NodeScenario.QUEUE), 10);
+        scenario.compact(leader, 30);
+        scenario.compact(other, 30);
+        assertThat(scenario.awaitChange(leader, Admin.Kind.REMOVE, removed, 10)).isCompleted();
+        scenario.killAll();
+        scenario.nodes.members.forEach(SimulatedMember::start);
+        if (transferBegins) {
+            scenario.network = (to, message) ->
+                    to == removed ? !(message instanceof PeerMessage.SnapshotChunk) : !isAppend(message);
+            scenario.within(30, () -> leader.core.transfers.sending() + other.core.transfers.sending() > 0);
+        }
+
+        // As on a slow link or a full disk, the transfer would not end.
+        scenario.network = (to, message) -> !(message instanceof PeerMessage.SnapshotChunk);
+        scenario.awaitLeader();
+        scenario.advance(5);
+
+        assertThat(scenario.leader().core.transfers.sending()).isZero();
+        assertThat(removed.core.membership.joinProblem()).asString().contains("was removed");
+        scenario.network = (to, message) -> {
+            assertThat(to == removed
+                            && message instanceof PeerMessage.Consensus c
+                            && c.envelope().message() instanceof Heartbeat)
+                    .isFalse();
+            return true;
+        };
+        scenario.advance(2);
     }
 
     private static void assertJoinsThrough(NodeScenario scenario, SimulatedMember via) {
