@@ -186,6 +186,9 @@ final class NodeFaults {
 
     /** Some messages of the backlog are sent at once, so that the member falls behind while it keeps storing entries. */
     private boolean slowDownLink(SimulatedMember m) {
+        if (nodes.network.inboundBytesPerSecond[m.slot] != 0) {
+            return false; // also bounds the recursion below by the number of members
+        }
         int messageBytes = oracle.plan.backlogMessageBytes();
         nodes.network.inboundBytesPerSecond[m.slot] = (1L + random.nextInt(3)) * messageBytes;
         for (int i = random.nextInt(12); i > 0; i--) {
