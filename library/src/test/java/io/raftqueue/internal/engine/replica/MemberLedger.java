@@ -278,6 +278,13 @@ final class MemberLedger {
         return configuration.voters().stream().filter(this::isListed).count() >= configuration.majority();
     }
 
+    /** Whether half of the listed machines or more are gone. Standbys never take so many votes, so no swap can be demanded. */
+    boolean hasLostListedMajority() {
+        List<SimulatedMember> listed =
+                nodes.members.stream().filter(this::isListed).toList();
+        return plan.listed() && 2 * listed.stream().filter(m -> m.retired).count() >= listed.size();
+    }
+
     boolean isListed(Member member) {
         return nodes.members.stream().anyMatch(m -> m.name.equals(member.id()) && isListed(m));
     }

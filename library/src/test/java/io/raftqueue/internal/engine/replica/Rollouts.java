@@ -92,7 +92,7 @@ final class Rollouts {
 
     private boolean retire(List<SimulatedMember> old, boolean healthy) {
         Predicate<SimulatedMember> stays = m -> !old.contains(m);
-        if (healthy && !oracle.budget.canElect(stays)) {
+        if (healthy && !oracle.members.hasLostListedMajority() && !oracle.budget.canElect(stays)) {
             nodes.reportViolation("voters: the majority has left with "
                     + old.stream().map(m -> m.name).toList() + ", although their successors were ready");
         }
