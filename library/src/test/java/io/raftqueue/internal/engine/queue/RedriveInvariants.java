@@ -23,6 +23,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -41,10 +42,12 @@ final class RedriveInvariants {
      * A dead letter. It equals its later self until it is requeued or its queue is recreated.
      *
      * @param held whether it waits in a dead-letter queue
+     * @param origin the queue in which it died, if that is known
      */
     private record Letter(
             long queueUid,
             boolean held,
+            @Nullable String origin,
             long diedAt,
             boolean expired,
             @Nullable String group,
@@ -239,10 +242,16 @@ final class RedriveInvariants {
                     .takeWhile(each -> !each.getKey().equals(taken))
                     .filter(each -> each.getValue().selected()
                             && letter.group().equals(each.getValue().group())
+                            && haveSameTarget(task.plan, letter, each.getValue())
                             && each.getValue().equals(now.get(each.getKey())))
                     .findFirst()
                     .ifPresent(earlier -> onViolation.accept("redrive: " + taken + " overtook " + earlier.getKey()));
         }
+    }
+
+    /** Groups of the same name in different queues have no order between them. */
+    private static boolean haveSameTarget(StartRedrive plan, Letter one, Letter other) {
+        return !plan.toOrigin() || Objects.equals(one.origin(), other.origin());
     }
 
     private boolean hasEnded(Task task) {
@@ -301,6 +310,7 @@ final class RedriveInvariants {
                     new Letter(
                             stats.uid(),
                             held,
+                            held ? (origin == null ? null : origin.source()) : queue,
                             message.diedAt(),
                             message.state() == StoredState.EXPIRED,
                             body.group(),
