@@ -200,6 +200,9 @@ final class MembershipChanges {
             return;
         }
         for (MembershipTask task : List.copyOf(tasks.values())) {
+            if (!consensus.serving()) {
+                return; // a change that finds the disk full ends the leadership
+            }
             Verdict verdict = task.request.kind() == Admin.Kind.JOIN ? join(task, now) : remove(task, now);
             if (verdict == null && now - task.deadline >= 0) {
                 verdict = timeoutVerdict(task);

@@ -49,6 +49,28 @@ class RemovalScenariosTest {
         assertThat(failureOf(removal)).isInstanceOf(OutcomeUnknownException.class);
     }
 
+    /** The second removal finds the disk full, which ends the leadership while the third is next in line. */
+    @Test
+    void waitingRemovalsContinueOnNextLeaderIfOneFindsTheDiskFull() {
+        NodeScenario six = new NodeScenario(6);
+        SimulatedMember first = six.leader();
+        six.advance(1);
+        var removals = six.followers().stream()
+                .limit(3)
+                .map(removed -> six.requestChange(first, Admin.Kind.REMOVE, removed, 30))
+                .toList();
+        six.within(1, () -> members(first) == 5 && first.core.consensus.configurationCommitted());
+        first.core.consensus.propose(new byte[1_000_000], six.nodes.now); // needs a new segment
+        first.disk.fillAllBut(0);
+
+        six.within(1, () -> !first.leads());
+        first.disk.deleteForeignFiles();
+        six.within(30, () -> removals.stream().allMatch(CompletableFuture::isDone));
+
+        assertThat(six.nodes.violations).isEmpty();
+        assertThat(members(six.leader())).isEqualTo(3);
+    }
+
     @Test
     void leaderRemovalWaitsForSuccessorToContactPeers() {
         SimulatedMember next = scenario.followers().get(0);
