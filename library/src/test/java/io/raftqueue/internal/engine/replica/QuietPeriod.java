@@ -67,7 +67,7 @@ final class QuietPeriod {
                     && working.size() < committed.members().size()) {
                 nodes.coverage.add(CoverageEvent.SERVED_DURING_A_FAULT);
             }
-            open = health.check() | lost != null | (majority && traffic.servedAt() < minEnd - SECOND);
+            open = health.check() || lost != null || (majority && traffic.servedAt() < minEnd - SECOND);
         }
     }
 
