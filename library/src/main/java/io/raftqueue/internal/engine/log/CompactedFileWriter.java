@@ -142,12 +142,17 @@ final class CompactedFileWriter implements AutoCloseable {
         return name;
     }
 
+    /** Deletes the file, even a published one. Only for a file that the log has not begun to use. */
+    void discard() throws IOException {
+        parts.metadata.forget(name, segment.end());
+        file.close();
+        parts.disk.delete(published ? name : temporaryName());
+    }
+
     @Override
     public void close() throws IOException {
         if (!published) {
-            parts.metadata.forget(name, segment.end());
-            file.close();
-            parts.disk.delete(temporaryName());
+            discard();
         }
     }
 }

@@ -238,9 +238,9 @@ final class Compaction implements AutoCloseable {
             String name = open.publish();
             parts.disk.sync();
             CompactedFile file = parts.compacted.open(name);
+            writer = null; // from here on the log may read from the file, so closing must not delete it
             parts.compacted.add(file);
             parts.messages.assign(file.segment);
-            writer = null;
             onPublished.accept(file.segment.capacity);
         }
     }
@@ -248,7 +248,7 @@ final class Compaction implements AutoCloseable {
     @Override
     public void close() throws IOException {
         if (writer != null) {
-            writer.close();
+            writer.discard();
         }
     }
 
