@@ -299,7 +299,7 @@ public final class Membership {
     /** Periodically announces to the other members that this node is up, and whether its disk is nearly full. */
     public void announce(boolean storageFull, long now) {
         reports.tick(now);
-        health.tick(consensus.configuration(), storageFull, now);
+        health.tick(consensus.configuration(), consensus.leavingMembers(), storageFull, now);
         announceMove(now);
         updateFormatLevels(consensus.configuration());
     }

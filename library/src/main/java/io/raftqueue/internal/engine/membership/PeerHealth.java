@@ -64,7 +64,8 @@ public final class PeerHealth {
         seen.computeIfPresent(member, (id, before) -> new Seen(before.at(), before.storageFull(), true));
     }
 
-    void tick(@Nullable Configuration configuration, boolean storageFull, long now) {
+    /** @param beingRemoved the members whose removal is not committed yet, which still report who is up */
+    void tick(@Nullable Configuration configuration, List<Member> beingRemoved, boolean storageFull, long now) {
         boolean changed = storageFull != selfFull;
         selfFull = storageFull;
         if (configuration == null || (sent && !changed && now - sentAt < ANNOUNCE_INTERVAL_NANOS)) {
@@ -75,6 +76,7 @@ public final class PeerHealth {
         for (Member m : configuration.without(self).members()) {
             send.accept(m, new Presence(storageFull));
         }
+        beingRemoved.forEach(m -> send.accept(m, new Presence(storageFull)));
         seen.keySet().removeIf(id -> configuration.member(id) == null);
         leavingAt.keySet().retainAll(seen.keySet());
     }

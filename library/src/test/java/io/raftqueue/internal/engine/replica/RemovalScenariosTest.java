@@ -49,6 +49,23 @@ class RemovalScenariosTest {
         assertThat(failureOf(removal)).isInstanceOf(OutcomeUnknownException.class);
     }
 
+    @Test
+    void memberWhoseRemovalIsPendingStillHearsFromTheOthers() {
+        NodeScenario five = new NodeScenario(5);
+        SimulatedMember first = five.leader();
+        SimulatedMember leaving = five.followers().get(0);
+        five.advance(1);
+        var lagging = five.followers().subList(1, 3);
+        five.network = (to, message) -> !(lagging.contains(to) && isAppend(message));
+
+        var removal = five.requestChange(first, Admin.Kind.REMOVE, leaving, 30);
+        five.advance(5);
+
+        assertThat(removal).isNotDone();
+        assertThat(members(leaving)).isEqualTo(4);
+        assertThat(leaving.status().members()).allMatch(MemberStatus::reachable);
+    }
+
     /** The second removal finds the disk full, which ends the leadership while the third is next in line. */
     @Test
     void waitingRemovalsContinueOnNextLeaderIfOneFindsTheDiskFull() {
