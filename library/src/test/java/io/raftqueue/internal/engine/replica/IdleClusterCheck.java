@@ -4,7 +4,7 @@ import java.util.List;
 
 /**
  * Checks a drained, idle cluster: whatever happened before, members hold few resources, write nothing and send little.
- * The bounds are 1.5 times the maximum observed in a million schedules.
+ * The bounds depend on the cluster's size and segments, but not on the traffic, so a leak exceeds them.
  */
 final class IdleClusterCheck {
     /**
