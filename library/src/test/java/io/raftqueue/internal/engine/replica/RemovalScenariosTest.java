@@ -17,9 +17,12 @@ import io.raftqueue.internal.engine.consensus.RaftMessage.AppendRequest;
 import io.raftqueue.internal.engine.consensus.RaftMessage.Heartbeat;
 import io.raftqueue.internal.engine.net.PeerMessage;
 import io.raftqueue.internal.engine.net.PeerMessage.Admin;
+import io.raftqueue.internal.engine.net.PeerMessage.MemberReport;
 import io.raftqueue.internal.engine.replica.status.PublishedStatus;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.Result;
+import java.util.HashSet;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -435,6 +438,42 @@ class RemovalScenariosTest {
         scenario.within(10, next::isDone);
 
         assertThat(next).isCompletedWithValue(JoinOutcome.VOTER);
+    }
+
+    /** One learner's promotion finds the disk full, which ends the leadership while the other is next in line. */
+    @Test
+    void learnerThatDoesNotApplyIsNotPromotedByReelectedLeader() {
+        SimulatedMember ready = scenario.nodes.join(new Begin.AwaitJoin());
+        SimulatedMember stuck = scenario.nodes.join(new Begin.AwaitJoin());
+        var notApplying = new HashSet<>(List.of(ready.name, stuck.name));
+        scenario.nodes.rewriteMessages(e -> e.message() instanceof MemberReport r && notApplying.contains(e.senderId())
+                ? new MemberReport(r.formatLevel(), 0, r.heapBytes(), r.diskSpace())
+                : e.message());
+        scenario.requestChange(leader, Admin.Kind.JOIN, ready, 30);
+        scenario.within(1, () -> members(leader) == 4);
+        scenario.requestChange(leader, Admin.Kind.JOIN, stuck, 30);
+        scenario.advance(3);
+        notApplying.remove(ready.name);
+        ready.core.membership.send(leader.incarnation(), reportOf(ready));
+        scenario.step(2); // the report arrives, and ends a round that was too slow
+        leader.core.consensus.propose(new byte[1_000_000], scenario.nodes.now); // needs a new segment
+        leader.disk.fillAllBut(0);
+        scenario.within(1, () -> !leader.leads());
+        leader.disk.deleteForeignFiles();
+        scenario.within(10, () -> isVoter(scenario, ready));
+        scenario.advance(3);
+
+        stuck.sendsReports = false; // its next report is due within a second
+        scenario.elect(leader);
+        scenario.step(50);
+        stuck.sendsReports = true;
+        scenario.advance(5);
+
+        assertThat(isVoter(scenario, stuck)).isFalse();
+    }
+
+    private static MemberReport reportOf(SimulatedMember m) {
+        return new MemberReport(m.formatLevel, m.core.appliedIndex(), m.core.heapBytes(), m.core.diskSpace());
     }
 
     private static boolean isAppend(PeerMessage message) {
