@@ -541,6 +541,9 @@ final class MembershipChanges {
         learners.keySet()
                 .removeIf(id -> current().member(id) == null || current().isVoter(id));
         for (FollowerStatus f : consensus.followers(now)) {
+            if (!consensus.serving()) {
+                return; // a promotion that finds the disk full ends the leadership
+            }
             Member m = f.member();
             if (!m.voter()
                     && catchUpOf(m.incarnation(), now).advance(f, consensus.commitIndex(), now)
