@@ -69,6 +69,35 @@ class RemovalScenariosTest {
         assertThat(leaving.status().members()).allMatch(MemberStatus::reachable);
     }
 
+    /** It would reach the successor, which would connect to itself. With TLS, another name fails the link's check. */
+    @Test
+    void memberThatIsBeingReplacedAtItsAddressGetsNoPresence() {
+        NodeScenario five = new NodeScenario(5);
+        SimulatedMember first = five.leader();
+        SimulatedMember replaced = five.followers().get(0);
+        var former = replaced.incarnation();
+        five.advance(1);
+        var lagging = five.followers().subList(1, 3);
+        five.network = (to, message) -> !(lagging.contains(to) && isAppend(message));
+        five.nodes.wipe(replaced);
+        replaced.begin = new Begin.AwaitJoin();
+        five.nodes.start(replaced);
+        var join = five.requestChange(first, Admin.Kind.JOIN, replaced, 30);
+        five.advance(1);
+
+        var senders = new HashSet<String>();
+        five.nodes.rewriteMessages(e -> {
+            if (e.message() instanceof PeerMessage.Presence && former.equals(e.target())) {
+                senders.add(e.senderId());
+            }
+            return e.message();
+        });
+        five.advance(3);
+
+        assertThat(join).isNotDone();
+        assertThat(senders).containsOnly(lagging.get(0).name, lagging.get(1).name); // they do not know the successor
+    }
+
     /** The second removal finds the disk full, which ends the leadership while the third is next in line. */
     @Test
     void waitingRemovalsContinueOnNextLeaderIfOneFindsTheDiskFull() {
