@@ -76,7 +76,12 @@ public final class PeerHealth {
         for (Member m : configuration.without(self).members()) {
             send.accept(m, new Presence(storageFull));
         }
-        beingRemoved.forEach(m -> send.accept(m, new Presence(storageFull)));
+        for (Member m : beingRemoved) {
+            // A successor at its address, which may be this node, would get the message instead.
+            if (configuration.members().stream().map(Member::raftAddress).noneMatch(m.raftAddress()::equals)) {
+                send.accept(m, new Presence(storageFull));
+            }
+        }
         seen.keySet().removeIf(id -> configuration.member(id) == null);
         leavingAt.keySet().retainAll(seen.keySet());
     }
