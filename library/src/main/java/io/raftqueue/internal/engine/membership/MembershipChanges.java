@@ -480,13 +480,15 @@ final class MembershipChanges {
     /** Names the voters that respond but store nothing, if the others would be no majority after this removal. */
     private String stalledVotersNeededWithout(Member target, long now) {
         Configuration next = current().without(target.incarnation());
-        // These may be down although a new leader still counts them as reachable. The change itself does not rely on
-        // them.
-        List<Member> unheard = followersThat(follower -> follower.millisSinceContact() < 0, now);
+        // The consensus module may count any other voter as live, even one whose connection has just broken.
+        long timeoutMillis = consensus.options().electionTimeoutMin().toMillis();
+        List<Member> silent = followersThat(
+                follower -> follower.millisSinceContact() < 0 || follower.millisSinceContact() > timeoutMillis, now);
         Map<Boolean, List<String>> byStoring = next.voters().stream()
-                .filter(voter -> isReachable(voter, now) && !unheard.contains(voter))
+                .filter(voter -> !silent.contains(voter))
                 .collect(Collectors.partitioningBy(
-                        voter -> consensus.hasStoredInTerm(voter.incarnation())
+                        voter -> isReachable(voter, now)
+                                && consensus.hasStoredInTerm(voter.incarnation())
                                 && consensus.nanosSinceStored(voter.incarnation(), now)
                                         < VoterPolicy.UNRESPONSIVE_NANOS,
                         Collectors.mapping(Member::id, Collectors.toList())));

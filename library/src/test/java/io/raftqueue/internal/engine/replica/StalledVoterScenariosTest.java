@@ -284,6 +284,22 @@ class StalledVoterScenariosTest {
             assertThat(scenario.leader()).isSameAs(leader);
         }
 
+        /** The consensus module counts a voter as live for a moment after its connection has broken. */
+        @Test
+        void doesNotBeginWhenTheConnectionOfThatVoterBreaks() {
+            fill(first);
+            scenario.advance(4);
+            CompletableFuture<JoinOutcome> removal = remove(leader, second, false);
+            scenario.advance(2);
+
+            scenario.nodes.kill(first);
+
+            scenario.within(9, removal::isDone);
+            assertThat(failureOf(removal)).isInstanceOf(MembershipException.class);
+            assertThat(isMember(second)).isTrue();
+            assertSendsWork();
+        }
+
         @Test
         void isRefusedByANewLeaderToo() {
             fill(first);
