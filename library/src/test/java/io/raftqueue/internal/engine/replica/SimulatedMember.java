@@ -103,6 +103,8 @@ final class SimulatedMember extends NoOpEvents {
     /** Whether it is gone permanently, so that another member may have its address. */
     boolean retired;
 
+    long retiredAt;
+
     /** Set while the member is not up, because its start has found damage and looks for a leader. */
     @Nullable
     LeaderSearch search;
@@ -436,8 +438,7 @@ final class SimulatedMember extends NoOpEvents {
         startedBefore = false;
         stopped = false;
         disk = nodes.newDisk.get();
-        slowDisk = false;
-        forceNanos = 0;
+        setFsyncLatency(0);
         nodes.log(() -> name + " lost its directory");
     }
 
