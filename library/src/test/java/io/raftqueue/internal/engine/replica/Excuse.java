@@ -12,7 +12,7 @@ enum Excuse {
             "It is a single node, or every member has lost the same messages"),
     COPIES_UNREACHABLE("server-launcher/docs/disaster-recovery.md", "The members that have the messages are down"),
     DAMAGE_WITHOUT_A_LEADER("library/docs/design.md", "Without a leader the start fails."),
-    LEADER_CANNOT_SEND("library/docs/guarantees.md", "A leader whose disk hangs cannot send a snapshot"),
+    LEADER_CANNOT_SEND("library/docs/guarantees.md", "A leader whose disk hangs stays the leader"),
     SLOW_LEADER("library/docs/guarantees.md", "leadership does not move while its heartbeats arrive"),
     TAKE_FINDS_DAMAGE("library/docs/design.md", "a take that finds it loses those messages"),
     RESERVE_USED_UP(

@@ -158,6 +158,7 @@ final class MemberFaults {
     void retire(SimulatedMember m) {
         nodes.log(() -> m.name + " is gone permanently");
         m.retired = true;
+        m.retiredAt = nodes.now;
         m.stopped = true;
     }
 

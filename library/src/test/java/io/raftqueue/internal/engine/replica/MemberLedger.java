@@ -176,6 +176,19 @@ final class MemberLedger {
         return false;
     }
 
+    /**
+     * Whether a swap is between its two commits, and replaces a closing voter that has gone unnoticed. Its successor was promoted
+     * first, and is ready as a voter.
+     */
+    boolean isSwappingVoterThatHasJustClosed() {
+        List<Member> voters = nodes.committed.configuration.voters();
+        return voters.size() > plan.voters()
+                && nodes.members.stream()
+                        .filter(m -> m.retired && m.hasAnnouncedShutdown && nodes.now - m.retiredAt < NOTICE_NANOS)
+                        .anyMatch(m ->
+                                voters.stream().anyMatch(voter -> voter.id().equals(m.name)));
+    }
+
     /** Whether the member runs, is not closing, and has a fast disk with room. */
     boolean works(SimulatedMember m) {
         return runs(m) && hasRoom(m);

@@ -22,11 +22,17 @@ final class NodeDelivery {
         this.random = random;
     }
 
+    /** A join believes the newest response from an address, which design.md states as a limit. Other messages may be this late. */
+    private boolean introducesLostDirectory(DelayedMessage old) {
+        return old.message().message() instanceof PeerMessage.HelloResponse
+                && !old.message().sender().equals(nodes.members.get(old.from()).incarnation());
+    }
+
     /** Delivers one message from a random link. */
     void deliverOne() {
         if (!delayed.isEmpty() && random.nextInt(40) == 0) {
             DelayedMessage old = delayed.remove(random.nextInt(delayed.size()));
-            if (!nodes.network.isCut(old.from(), old.to())) {
+            if (!nodes.network.isCut(old.from(), old.to()) && !introducesLostDirectory(old)) {
                 nodes.coverage.add(CoverageEvent.LATE);
                 nodes.network.enqueueMessage(old.from(), old.to(), old.message());
             }

@@ -102,8 +102,7 @@ final class QuietPeriod {
             oracle.excuse(Excuse.PENDING_CHANGE);
         } else if (besideRepair && !oracle.budget.hasCopies(m -> reaches(m, working))) {
             oracle.excuse(oracle.budget.hasCopies(m -> true) ? Excuse.COPIES_UNREACHABLE : Excuse.LAST_COPY);
-        } else if (nodes.members.stream().anyMatch(m -> m.leads() && m.hasSlowDisk())
-                && !working.stream().allMatch(oracle.custody::isCaughtUp)) {
+        } else if (nodes.members.stream().anyMatch(m -> m.leads() && m.hasSlowDisk() && !supplies(m, working))) {
             oracle.excuse(Excuse.LEADER_CANNOT_SEND);
         } else if (nodes.members.stream().anyMatch(m -> m.leads() && nodes.network.inboundBytesPerSecond[m.slot] > 0)) {
             oracle.excuse(Excuse.SLOW_LEADER);
@@ -111,6 +110,11 @@ final class QuietPeriod {
             nodes.reportViolation(NodeSchedule.STUCK + what + ", although "
                     + working.stream().map(m -> m.name).toList() + " work: " + nodes.describeMembers());
         }
+    }
+
+    /** Whether these members could commit the leader's entries without its disk. */
+    private boolean supplies(SimulatedMember leader, List<SimulatedMember> working) {
+        return working.stream().allMatch(m -> oracle.custody.isCaughtUp(m) && ledger.areConnected(leader, m));
     }
 
     private boolean reaches(SimulatedMember m, List<SimulatedMember> working) {

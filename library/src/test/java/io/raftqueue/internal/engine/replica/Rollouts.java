@@ -93,8 +93,12 @@ final class Rollouts {
     private boolean retire(List<SimulatedMember> old, boolean healthy) {
         Predicate<SimulatedMember> stays = m -> !old.contains(m);
         if (healthy && !oracle.members.hasLostListedMajority() && !oracle.budget.canElect(stays)) {
-            nodes.reportViolation("voters: the majority has left with "
-                    + old.stream().map(m -> m.name).toList() + ", although their successors were ready");
+            if (oracle.members.isSwappingVoterThatHasJustClosed()) {
+                oracle.excuse(Excuse.PENDING_CHANGE);
+            } else {
+                nodes.reportViolation("voters: the majority has left with "
+                        + old.stream().map(m -> m.name).toList() + ", although their successors were ready");
+            }
         }
         if (old.stream().anyMatch(m -> m.up)
                 || !oracle.budget.hasMajority(stays.and(oracle.budget::canStart))
