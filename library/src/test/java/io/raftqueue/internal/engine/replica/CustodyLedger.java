@@ -177,14 +177,20 @@ final class CustodyLedger {
         }
     }
 
-    /** Flips bits, and flips them back unless the result is allowed. Returns whether they stay. */
+    /**
+     * Flips bits, and flips them back unless the result is allowed. Returns whether they stay.
+     *
+     * <p>A flip that would restore a file is never allowed. The member may have confirmed the earlier damage and be
+     * about to act on it, so the ledger must not forget it.
+     */
     boolean tryDamage(SimulatedMember m, String file, int position, int mask, BooleanSupplier isAllowed) {
         Account account = account(m);
         DiskView before = view(m);
         long bytes = DiskView.bytesAtStake(m.disk, file, position);
         m.disk.flip(file, position, mask);
         account.view = DiskView.of(m.disk);
-        if (isAllowed.getAsBoolean()) {
+        boolean restores = !account.view.damagedFiles().containsAll(before.damagedFiles());
+        if (!restores && isAllowed.getAsBoolean()) {
             account.bytesAtStake.merge(file, bytes, Long::sum);
             onDamaged(m);
             return true;
