@@ -1,8 +1,6 @@
 package io.raftqueue.internal.engine.log;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.raftqueue.internal.engine.consensus.Configuration;
-import io.raftqueue.internal.engine.consensus.InternalEntryCodec;
 import io.raftqueue.internal.engine.log.SnapshotFile.LiveQueue;
 import io.raftqueue.internal.engine.log.disk.DiskDirectory;
 import io.raftqueue.internal.engine.log.disk.DiskFullException;
@@ -109,7 +107,10 @@ final class LogComponents {
             correctSnapshots();
         }
         SnapshotFile snapshot = SnapshotStore.find(disk, checksum, gate);
-        this.damage = new LogDamage(this, purpose == Purpose.MEMBER && hasPeers(snapshot));
+        this.damage = new LogDamage(this);
+        if (snapshot.snapshot().index() > 0) {
+            damage.notePeers(snapshot.snapshot().configuration());
+        }
         RecoveredLog read = new RecoveredLog(this, snapshot);
         LogRecovery recovery = new LogRecovery(this, snapshot, read);
         recovery.run();
@@ -146,17 +147,6 @@ final class LogComponents {
             removeOrphans();
         }
         preallocation.preallocateAsync();
-    }
-
-    private static boolean hasPeers(SnapshotFile snapshot) {
-        try {
-            Configuration members = snapshot.snapshot().index() == 0
-                    ? null
-                    : InternalEntryCodec.decode(snapshot.snapshot().configuration());
-            return members != null && members.members().size() > 1;
-        } catch (IllegalArgumentException malformed) {
-            return false; // the replica reports it when it loads the snapshot
-        }
     }
 
     /** A salvage can read no message without the snapshot. */

@@ -1,6 +1,8 @@
 package io.raftqueue.internal.engine.log;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftqueue.internal.engine.consensus.Configuration;
+import io.raftqueue.internal.engine.consensus.InternalEntryCodec;
 import io.raftqueue.internal.base.lifecycle.OptionalReads;
 import io.raftqueue.internal.engine.log.SnapshotFile.LiveQueue;
 import io.raftqueue.internal.engine.log.disk.DiskFullException;
@@ -52,8 +54,8 @@ public final class LogDamage {
 
     private final LogComponents parts;
     private final DamageFile file;
-    private final boolean toleratedAtStart;
     private final AtomicInteger findings = new AtomicInteger();
+    private volatile boolean toleratedAtStart;
     private volatile boolean repairable;
     /** Whether bodies have been missing since the log was opened. */
     private volatile boolean hasLostBodies;
@@ -84,8 +86,7 @@ public final class LogDamage {
     @GuardedBy("this")
     private boolean unsaved;
 
-    /** @param hasPeers whether other members may be able to supply bodies */
-    LogDamage(LogComponents parts, boolean hasPeers) throws IOException {
+    LogDamage(LogComponents parts) throws IOException {
         this.parts = parts;
         this.file = new DamageFile(parts.disk, parts.checksum);
         DamageFile.Content stored = file.read();
@@ -94,8 +95,24 @@ public final class LogDamage {
             names.addAll(stored.files());
             discardedBefore = stored.discardedBefore();
         }
-        this.repairable = hasPeers;
-        this.toleratedAtStart = parts.purpose.runs() && (hasPeers || stored != null);
+        this.toleratedAtStart = parts.purpose.runs() && stored != null;
+    }
+
+    /** Called by recovery with the snapshot's configuration and each later internal entry. Peers may supply bodies. */
+    void notePeers(byte[] internalEntry) {
+        if (parts.purpose == LogComponents.Purpose.MEMBER && hasPeers(internalEntry)) {
+            repairable = true;
+            toleratedAtStart = true;
+        }
+    }
+
+    private static boolean hasPeers(byte[] internalEntry) {
+        try {
+            Configuration members = InternalEntryCodec.decode(internalEntry);
+            return members != null && members.members().size() > 1;
+        } catch (IllegalArgumentException malformed) {
+            return false; // the replica reports it when it loads its configuration
+        }
     }
 
     /** Never blocks. */

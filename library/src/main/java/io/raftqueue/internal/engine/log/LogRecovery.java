@@ -40,6 +40,9 @@ final class LogRecovery {
     /** The segments before the snapshot that have no usable summary. Even a single node can do without them if no body is missing. */
     final Map<String, CorruptLogException> unindexed = new TreeMap<>();
 
+    /** The segments before the snapshot whose header is damaged. Later entries may show a peer that can repair them. */
+    private final Map<String, LogException> undecided = new TreeMap<>();
+
     private long highestSequence;
     private @Nullable String discardedTail;
     private boolean removedEmptySegment;
@@ -62,6 +65,7 @@ final class LogRecovery {
     void run() throws IOException {
         names.addAll(parts.disk.list());
         readAll(findSegments());
+        undecided.forEach(this::quarantineOrReject);
         try {
             checkComplete();
         } catch (CorruptLogException invalid) {
@@ -160,8 +164,10 @@ final class LogRecovery {
                 try {
                     SegmentHeader.check(SegmentHeader.Kind.LOG, parts.disk, file, parts.incarnation, parts.checksum);
                 } catch (CorruptLogException | WrongDirectoryException invalid) {
-                    if (parts.damage.mayQuarantine(name, invalid) && precedesSnapshot(sequence)) {
-                        parts.damage.quarantine(name, invalid);
+                    boolean mayFindPeers =
+                            parts.purpose == LogComponents.Purpose.MEMBER && invalid instanceof CorruptLogException;
+                    if ((mayFindPeers || parts.damage.mayQuarantine(name, invalid)) && precedesSnapshot(sequence)) {
+                        undecided.put(name, invalid);
                         continue;
                     }
                     parts.reportCorruption(invalid); // a salvage relies on the checksums of the records
@@ -172,6 +178,14 @@ final class LogRecovery {
             }
         }
         return found;
+    }
+
+    private void quarantineOrReject(String name, LogException invalid) {
+        if (parts.damage.mayQuarantine(name, invalid)) {
+            parts.damage.quarantine(name, invalid);
+        } else {
+            parts.reportCorruption(invalid);
+        }
     }
 
     /**

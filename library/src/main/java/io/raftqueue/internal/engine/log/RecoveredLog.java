@@ -100,6 +100,9 @@ final class RecoveredLog {
             parts.terms.add(entry.index(), entry.term());
             if (entry.internal()) {
                 parts.internal.add(entry.index());
+                if (entry.index() > snapshotIndex) {
+                    parts.damage.notePeers(entry.payload());
+                }
             }
             parts.tail.add(entry);
             last = entry.index();

@@ -4,6 +4,7 @@ import static io.raftqueue.internal.engine.replica.NodeScenario.QUEUE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.OverloadedException;
 import io.raftqueue.internal.base.time.Clock;
 import io.raftqueue.internal.base.wire.MalformedBytesException;
@@ -352,6 +353,26 @@ class RepairScenariosTest {
         assertThat(follower.core.log.damage().status().bodies()).isPositive();
         assertThat(follower.status().notReady().toString()).contains("has deleted its messages to make room");
         assertHeals(follower);
+    }
+
+    /** No leader can exist without this member, so it cannot rejoin instead. */
+    @ParameterizedTest
+    @CsvSource({".idx, 20", ".seg, 12"})
+    void aStartCountsOnAMemberThatHasJoinedSinceTheSnapshot(String suffix, int position) {
+        startFilled(1);
+        var unused = leader.core.snapshots.take();
+        scenario.advance(1);
+        long snapshot = leader.core.log.snapshotIndex();
+        SimulatedMember joiner = scenario.nodes.join(new Begin.AwaitJoin());
+        scenario.awaitChange(leader, Admin.Kind.JOIN, joiner, 30).join();
+        assertThat(leader.core.log.snapshotIndex()).isPositive().isEqualTo(snapshot);
+
+        scenario.nodes.crash(leader, false);
+        leader.disk.flip(leader.disk.list("log-", suffix).get(0), position, 0xFF);
+        leader.start();
+
+        assertThat(isDamaged(leader)).isTrue();
+        assertHeals(leader);
     }
 
     @Test
