@@ -1,9 +1,9 @@
 package io.raftqueue.internal.engine.log;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftqueue.internal.base.lifecycle.OptionalReads;
 import io.raftqueue.internal.engine.consensus.Configuration;
 import io.raftqueue.internal.engine.consensus.InternalEntryCodec;
-import io.raftqueue.internal.base.lifecycle.OptionalReads;
 import io.raftqueue.internal.engine.log.SnapshotFile.LiveQueue;
 import io.raftqueue.internal.engine.log.disk.DiskFullException;
 import java.io.IOException;
