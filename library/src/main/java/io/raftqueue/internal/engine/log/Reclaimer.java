@@ -139,6 +139,7 @@ final class Reclaimer {
         run++;
         delete(toDelete);
         toDelete = List.of();
+        parts.snapshots.deleteLeftovers();
         pruneIndexes();
         abortPinningTransfers();
         List<MessageRange> read = new ArrayList<>(unread);

@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.Set;
@@ -38,6 +39,9 @@ final class SnapshotStore {
      */
     private final Queue<Long> indexed = new ConcurrentLinkedQueue<>();
 
+    /** The snapshots whose files may exist, including those whose publication or deletion has failed. */
+    private final NavigableSet<Long> stored = new ConcurrentSkipListSet<>();
+
     private final Set<Long> kept = new ConcurrentSkipListSet<>();
 
     /** The last entry of the segments that this process has summarized. */
@@ -56,6 +60,7 @@ final class SnapshotStore {
         this.newest = newest;
         indexed.add(newest.snapshot().index());
         readers.put(newest.snapshot().index(), 1);
+        stored.add(newest.snapshot().index());
     }
 
     /** Returns the newest published snapshot, or {@link SnapshotFile#NONE}. */
@@ -106,16 +111,31 @@ final class SnapshotStore {
     void release(long index) {
         synchronized (this) {
             readers.computeIfPresent(index, (unused, count) -> count == 1 ? null : count - 1);
+        }
+        deleteUnlessNeeded(index);
+    }
+
+    /**
+     * Deletes the files that a lack of memory or space has left behind. One that is ahead of the newest snapshot stays,
+     * because a restart may use it.
+     */
+    void deleteLeftovers() {
+        stored.headSet(newest.snapshot().index()).forEach(this::deleteUnlessNeeded);
+    }
+
+    private void deleteUnlessNeeded(long index) {
+        synchronized (this) {
             if (isNeeded(index)) {
                 return;
             }
         }
         try {
             parts.disk.delete(SnapshotFile.fileName(index));
+            stored.remove(index);
         } catch (LogFailedException refused) {
             // The log has failed or is closed. The next start deletes it.
         } catch (DiskFullException full) {
-            // Windows needs space to mark a file that another program has open. The next start deletes it.
+            // Windows needs space to mark a file that another program has open. The next reclamation tries again.
         } catch (IOException e) {
             throw parts.gate.fail("deleting the snapshot of entry " + index, e);
         }
@@ -208,6 +228,7 @@ final class SnapshotStore {
     synchronized void keep(long index) {
         if (kept.add(index)) {
             readers.merge(index, 1, Integer::sum);
+            stored.add(index);
         }
     }
 
@@ -260,12 +281,13 @@ final class SnapshotStore {
 
     /**
      * Publishes a snapshot in place of the newest. If the disk is full, the previous one stays valid. After the rename
-     * any error is fatal, because it is unknown which of the two a restart would find. The previous file stays until
-     * {@link #onNewestIndexed}.
+     * any disk error is fatal, because it is unknown which of the two a restart would find. The previous file stays
+     * until {@link #onNewestIndexed}.
      *
      * @param file has received the whole state
      */
     void put(SnapshotFile fields, SnapshotFileWriter file) throws IOException {
+        stored.add(fields.snapshot().index());
         SnapshotFile published = file.publish(fields, parts.checksum, parts.gate);
         try {
             parts.disk.sync();

@@ -1,0 +1,58 @@
+package io.raftqueue.internal.engine.log;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
+import io.raftqueue.internal.engine.log.disk.SimulatedDisk.Fault;
+import io.raftqueue.internal.engine.log.disk.SimulatedDisk.Trigger;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** The log keeps running without memory or space, so no restart deletes what such an error leaves behind. */
+@Tag("deterministic")
+class LeftoverFilesTest {
+    private final SimulatedDisk disk = new SimulatedDisk();
+    private final LogQueueModel model = LogQueueModel.open(disk);
+
+    @Test
+    void aSnapshotThatFailedAfterItsRenameStaysUntilANewerOneIsPublished() {
+        sendAndSnapshot();
+        disk.faultAfter(new Trigger("rename", "snapshot-", 1, Fault.NO_MEMORY));
+        assertThatThrownBy(this::sendAndSnapshot).isInstanceOf(OutOfMemoryError.class);
+
+        model.log.reclaim();
+        assertThat(disk.list("snapshot-", "")).hasSize(2);
+
+        sendAndSnapshot();
+        model.log.reclaim();
+        assertOnlyTheNewestSnapshotExists();
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"NO_SPACE", "NO_MEMORY"})
+    void aFailedDeletionOfAReplacedSnapshotIsRepeated(Fault fault) {
+        sendAndSnapshot();
+        disk.faultAfter(new Trigger("rename", "snapshot-", 2, fault)); // the directory fsync is between
+        var unused = catchThrowable(this::sendAndSnapshot);
+        assertThat(disk.list("snapshot-", "")).hasSize(2);
+
+        model.log.reclaim();
+
+        assertOnlyTheNewestSnapshotExists();
+    }
+
+    private void sendAndSnapshot() {
+        model.send(1, 1, 10);
+        model.snapshot();
+    }
+
+    private void assertOnlyTheNewestSnapshotExists() {
+        assertThat(disk.list("snapshot-", "")).containsExactly(SnapshotFile.fileName(model.log.snapshotIndex()));
+        model.checkBodies("while running");
+        LogQueueModel.open(disk.crash(n -> false)).checkBodies("after a power cut");
+    }
+}
