@@ -107,8 +107,8 @@ final class CompactedFiles {
         List<CompactedFile> remaining = new ArrayList<>(files);
         remaining.remove(file);
         bySegment.remove(file.segment);
+        file.segment.delete(); // if memory or space is lacking, it stays listed and the next reclamation tries again
         files = List.copyOf(remaining);
-        file.segment.delete();
     }
 
     /** Returns the file of a compacted segment, or null if it was deleted. */

@@ -45,6 +45,29 @@ class LeftoverFilesTest {
         assertOnlyTheNewestSnapshotExists();
     }
 
+    @ParameterizedTest
+    @EnumSource(names = {"NO_SPACE", "NO_MEMORY"})
+    void aFailedDeletionOfACompactedFileIsRepeated(Fault fault) {
+        model.send(2, 1, 10);
+        model.sendEntries(20, 1, 1, 900);
+        model.take(1, 20);
+        model.snapshot();
+        LogFixture.reclaim(model.log, 6);
+        model.take(2, 1);
+        model.snapshot();
+        LogFixture.reclaim(model.log, 1);
+        disk.faultIn(1, fault);
+        for (int run = 0; run < 2; run++) {
+            assertThat(disk.list("carried-", "")).hasSize(1);
+            var unused = catchThrowable(model.log::reclaim);
+        }
+
+        LogFixture.reclaim(model.log, 3);
+
+        assertThat(disk.list("carried-", "")).isEmpty();
+        assertThat(model.log.failure()).isNull();
+    }
+
     private void sendAndSnapshot() {
         model.send(1, 1, 10);
         model.snapshot();
