@@ -62,6 +62,7 @@ final class SegmentPreallocator {
 
     /** Adds an empty segment that recovery found after the last one with entries. */
     synchronized void addRecovered(Segment empty) {
+        empty.closeIfIdle(); // a crash can leave many, and an idle log never gets to use them
         ready.add(empty);
         updateReadyStats();
     }

@@ -31,6 +31,29 @@ import org.junit.jupiter.params.provider.ValueSource;
 class AppendAndReadTest {
     private final SimulatedDisk disk = new SimulatedDisk();
 
+    /** Entries for later segments wait in memory for an fsync, so a crash leaves those segments empty. */
+    @Test
+    void emptySegmentsFoundAtTheStartAreNotKeptOpen() {
+        LogFixture before = LogFixture.open(disk);
+        before.log.saveTermAndVote(1, null);
+        before.log.append(LogFixture.entries(1, 1, 1, 3_000));
+        before.log.sync();
+        int usual = disk.open();
+        before.log.append(LogFixture.entries(2, 9, 1, 3_000));
+
+        SimulatedDisk restarted = disk.crash(n -> false);
+        try (LogFixture f = LogFixture.open(restarted)) {
+            assertThat(restarted.list("log-", ".seg")).hasSizeGreaterThan(8);
+            assertThat(restarted.open()).isEqualTo(usual);
+
+            f.log.append(LogFixture.entries(2, 9, 1, 3_000));
+            f.log.sync();
+        }
+        try (LogFixture f = LogFixture.open(restarted.crash(n -> false))) {
+            assertSame(f.all(), LogFixture.entries(1, 9, 1, 3_000));
+        }
+    }
+
     @Test
     void aNewLogIsEmpty() {
         try (LogFixture f = LogFixture.open(disk)) {
