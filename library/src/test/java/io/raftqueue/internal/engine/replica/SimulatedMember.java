@@ -439,6 +439,7 @@ final class SimulatedMember extends NoOpEvents {
         stopped = false;
         disk = nodes.newDisk.get();
         setFsyncLatency(0);
+        blockedUntil = nodes.now;
         nodes.log(() -> name + " lost its directory");
     }
 
