@@ -1,6 +1,7 @@
 package io.raftqueue.internal.engine.replica;
 
 import io.raftqueue.internal.engine.consensus.Member;
+import io.raftqueue.internal.engine.log.LogDamage;
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
 import io.raftqueue.internal.engine.net.PeerMessage;
 import io.raftqueue.internal.engine.net.PeerMessage.SpaceReport;
@@ -48,6 +49,9 @@ final class CustodyLedger {
         long upAt;
         long damagedAt = NEVER;
         long recordedAt;
+
+        /** Whether a cache may have hidden the recorded damage at some time. */
+        boolean hiddenByCache;
 
         /** Whether damage, a read error or a permission has ever given it a reason to record missing bodies. */
         boolean hadCause;
@@ -105,6 +109,7 @@ final class CustodyLedger {
         account.upAt = nodes.now;
         ledAt = m.leads() ? nodes.now : ledAt;
         account.known = Math.max(account.known, m.compared);
+        account.hiddenByCache |= view.recordsDamage() && isHiddenByCache(m, account);
         if (!view.recordsDamage()
                 && !view.rejoining()
                 && !m.hasQueuedWork()) { // it has used its permission, or declined it
@@ -136,6 +141,7 @@ final class CustodyLedger {
         }
         if (now.recordsDamage() && !before.recordsDamage()) {
             account.recordedAt = nodes.now;
+            account.hiddenByCache = false;
             if (!account.hadCause) {
                 nodes.reportViolation("health: " + m.name + " records damage, but nothing has touched its files");
             }
@@ -269,13 +275,23 @@ final class CustodyLedger {
         return nodes.now - account(m).notices.getOrDefault(other, NEVER) < 4 * NOTICE_NANOS;
     }
 
-    /** Returns the time since which the member has had a record of all its damage, or null if it has none. */
+    /** Returns the time since which the member has known of all its damage, or null if it does not. */
     @Nullable
     Long damageRecordedSince(SimulatedMember m) {
         Account account = account(m);
-        return view(m).recordsDamage() && view(m).damagedFiles().size() == 1 && account.damagedAt <= account.recordedAt
-                ? account.recordedAt
-                : null;
+        boolean recorded = view(m).recordsDamage()
+                && view(m).damagedFiles().size() == 1
+                && account.damagedAt <= account.recordedAt;
+        return recorded && !account.hiddenByCache ? account.recordedAt : null;
+    }
+
+    /** Whether the member has found all bodies readable, in a run in which it may have cached them before the damage. */
+    private static boolean isHiddenByCache(SimulatedMember m, Account account) {
+        LogDamage.Status status = m.core.log.damage().status();
+        return m.startedAt <= account.damagedAt
+                && status.exists()
+                && status.surveyed()
+                && status.unreadable().isEmpty();
     }
 
     /** Whether the member exists, and has never lost its log. */
