@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk.Fault;
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk.Trigger;
+import java.io.IOException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -66,6 +67,29 @@ class LeftoverFilesTest {
 
         assertThat(disk.list("carried-", "")).isEmpty();
         assertThat(model.log.failure()).isNull();
+    }
+
+    @Test
+    void aKeptSnapshotStaysForItsReaderIfTheDeletionOfAnotherFails() throws IOException {
+        var files = new SimulatedDisk();
+        var parts =
+                new LogComponents(files, LogFixture.INCARNATION, LogFixture.SMALL, LogQueueModel.BODIES, Runnable::run);
+        var node = new LogQueueModel(new SegmentedLog(parts, null));
+        for (long index = 1; index <= 3; index++) {
+            node.send(1, 1, 10);
+            node.snapshot();
+            if (index < 3) {
+                parts.snapshots.keep(index);
+            }
+        }
+        assertThat(parts.snapshots.retain(1)).isTrue(); // as a transfer or a backup does
+        files.faultIn(1, Fault.NO_MEMORY);
+        assertThatThrownBy(parts.snapshots::releaseKept).isInstanceOf(OutOfMemoryError.class);
+
+        parts.snapshots.releaseKept();
+        node.log.reclaim();
+
+        assertThat(files.list("snapshot-", "")).containsExactly(SnapshotFile.fileName(1), SnapshotFile.fileName(3));
     }
 
     private void sendAndSnapshot() {
