@@ -9,6 +9,7 @@ import io.raftqueue.OverloadedException;
 import io.raftqueue.internal.base.time.Clock;
 import io.raftqueue.internal.base.wire.MalformedBytesException;
 import io.raftqueue.internal.engine.consensus.RaftMessage.ReadResponse;
+import io.raftqueue.internal.engine.log.CorruptLogException;
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk.Fault;
 import io.raftqueue.internal.engine.net.PeerMessage;
 import io.raftqueue.internal.engine.net.PeerMessage.Admin;
@@ -373,6 +374,43 @@ class RepairScenariosTest {
 
         assertThat(isDamaged(leader)).isTrue();
         assertHeals(leader);
+    }
+
+    @ParameterizedTest
+    @CsvSource({".idx, 20", ".seg, 12"})
+    void aStartDoesNotCountOnAMemberThatHasJoinedAndLeftSinceTheSnapshot(String suffix, int position) {
+        startFilled(1);
+        var unused = leader.core.snapshots.take();
+        scenario.advance(1);
+        long snapshot = leader.core.log.snapshotIndex();
+        SimulatedMember joiner = scenario.nodes.join(new Begin.AwaitJoin());
+        scenario.awaitChange(leader, Admin.Kind.JOIN, joiner, 30).join();
+        scenario.awaitChange(leader, Admin.Kind.REMOVE, joiner, 30).join();
+        assertThat(leader.core.log.snapshotIndex()).isPositive().isEqualTo(snapshot);
+
+        scenario.nodes.crash(leader, false);
+        leader.disk.flip(leader.disk.list("log-", suffix).get(0), position, 0xFF);
+
+        assertThatThrownBy(leader::start).isInstanceOf(CorruptLogException.class);
+    }
+
+    @Test
+    void aStartThatIsRefusedForASegmentHeaderLeavesTheTornTail() {
+        startFilled(1);
+        var unused = leader.core.snapshots.take();
+        scenario.advance(1);
+        scenario.nodes.crash(leader, false);
+        List<String> segments = leader.disk.list("log-", ".seg");
+        leader.disk.flip(segments.get(0), 12, 0xFF);
+        String last = segments.get(segments.size() - 1);
+        leader.disk.flip(last, leader.disk.bytes(last).length - 1, 0xFF);
+        byte[] torn = leader.disk.bytes(last);
+
+        assertThatThrownBy(leader::start)
+                .isInstanceOf(CorruptLogException.class)
+                .hasMessageContaining(segments.get(0));
+
+        assertThat(leader.disk.bytes(last)).isEqualTo(torn);
     }
 
     @Test
