@@ -300,6 +300,22 @@ class StalledVoterScenariosTest {
             assertSendsWork();
         }
 
+        /** The election timeout is an option, and can be longer than the caller's. */
+        @Test
+        void blamesNoDiskForAVoterThatHasDiedWithinTheElectionTimeout() {
+            scenario.advance(4);
+            scenario.nodes.kill(first);
+
+            CompletableFuture<JoinOutcome> removal = leader.requestChange(
+                    Admin.Kind.REMOVE, second.name, second.address, TimeUnit.MILLISECONDS.toNanos(700));
+
+            scenario.within(3, removal::isDone);
+            assertThat(failureOf(removal))
+                    .isInstanceOf(MembershipException.class)
+                    .hasMessageContaining("bring members back");
+            assertThat(isMember(second)).isTrue();
+        }
+
         @Test
         void isRefusedByANewLeaderToo() {
             fill(first);
