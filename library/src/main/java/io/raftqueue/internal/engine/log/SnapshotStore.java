@@ -238,8 +238,10 @@ final class SnapshotStore {
     }
 
     void releaseKept() {
-        kept.forEach(this::release);
-        kept.clear();
+        for (Long index : kept) {
+            kept.remove(index); // first, because the deletion may fail, and a second release would be a reader's
+            release(index);
+        }
     }
 
     /** Lets the file of the previous snapshot go, because the {@link MessageIndex} no longer reads it. */
