@@ -38,7 +38,8 @@
  *       files, a start prefers the one without recorded damage, and then the copy.
  *   <li>{@code Reclaimer.removeDead} and {@code delete} delete a file with its indexes, damaged or not: no message is assigned to it, the
  *       snapshot covers its entries, and no kept snapshot ends in it. {@code delete} fails the log if a segment still has live messages.
- *   <li>{@code SnapshotStore.release} deletes a snapshot: a newer one is durable, and it is neither read nor kept.
+ *   <li>{@code SnapshotStore.release} and {@code deleteLeftovers} delete a snapshot: a newer one is durable, and it is
+ *       neither read nor kept.
  *   <li>{@code SnapshotStore.dropUnreadableRuns} forgets locations: their messages have left, or the block has failed its checksum
  *       repeatedly. In that case the snapshot is kept until no body is missing.
  *   <li>{@code LogDamage.clearIfRepaired} deletes quarantined files and kept snapshots, and {@code LogComponents.removeOrphans} the indexes
