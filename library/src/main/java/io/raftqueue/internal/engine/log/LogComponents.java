@@ -109,7 +109,7 @@ final class LogComponents {
         SnapshotFile snapshot = SnapshotStore.find(disk, checksum, gate);
         this.damage = new LogDamage(this);
         if (snapshot.snapshot().index() > 0) {
-            damage.notePeers(snapshot.snapshot().configuration());
+            damage.notePeers(LogDamage.configurationIn(snapshot.snapshot().configuration()));
         }
         RecoveredLog read = new RecoveredLog(this, snapshot);
         LogRecovery recovery = new LogRecovery(this, snapshot, read);

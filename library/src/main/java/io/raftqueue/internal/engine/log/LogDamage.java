@@ -98,20 +98,21 @@ public final class LogDamage {
         this.toleratedAtStart = parts.purpose.runs() && stored != null;
     }
 
-    /** Called by recovery with the snapshot's configuration and each later internal entry. Peers may supply bodies. */
-    void notePeers(byte[] internalEntry) {
-        if (parts.purpose == LogComponents.Purpose.MEMBER && hasPeers(internalEntry)) {
+    /** Called by recovery with the snapshot's configuration and the newest one after it. Peers may supply bodies. */
+    void notePeers(@Nullable Configuration configuration) {
+        if (parts.purpose == LogComponents.Purpose.MEMBER
+                && configuration != null
+                && configuration.members().size() > 1) {
             repairable = true;
             toleratedAtStart = true;
         }
     }
 
-    private static boolean hasPeers(byte[] internalEntry) {
+    static @Nullable Configuration configurationIn(byte[] internalEntry) {
         try {
-            Configuration members = InternalEntryCodec.decode(internalEntry);
-            return members != null && members.members().size() > 1;
+            return InternalEntryCodec.decode(internalEntry);
         } catch (IllegalArgumentException malformed) {
-            return false; // the replica reports it when it loads its configuration
+            return null; // the replica reports it when it loads its configuration
         }
     }
 

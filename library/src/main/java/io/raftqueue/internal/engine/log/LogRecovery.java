@@ -43,9 +43,11 @@ final class LogRecovery {
     /** The segments before the snapshot whose header is damaged. Later entries may show a peer that can repair them. */
     private final Map<String, LogException> undecided = new TreeMap<>();
 
+    /** The empty segments before one with entries. */
+    private final List<Segment> skipped = new ArrayList<>();
+
     private long highestSequence;
     private @Nullable String discardedTail;
-    private boolean removedEmptySegment;
 
     /**
      * @param snapshot the newest snapshot
@@ -65,7 +67,13 @@ final class LogRecovery {
     void run() throws IOException {
         names.addAll(parts.disk.list());
         readAll(findSegments());
-        undecided.forEach(this::quarantineOrReject);
+        decideOnDamage();
+        for (Segment empty : skipped) {
+            empty.delete();
+        }
+        if (!skipped.isEmpty()) {
+            parts.disk.sync();
+        }
         try {
             checkComplete();
         } catch (CorruptLogException invalid) {
@@ -91,9 +99,6 @@ final class LogRecovery {
                 }
             }
         }
-        if (removedEmptySegment) {
-            parts.disk.sync();
-        }
     }
 
     /** Reads a segment, and returns false if it has deleted the later ones. */
@@ -115,12 +120,14 @@ final class LogRecovery {
         }
         SegmentCursor end = recovered.scan(segment, parts.state.truncatingFrom());
         if (atPendingTruncation()) {
+            decideOnDamage();
             finishTruncation(segment, end.recordStart(), later);
             return false;
         }
         boolean laterSegmentsUsed = anyUsed(later);
         if (!isZeroed(segment, end.recordStart())) {
             checkNeverAcknowledged(segment, end, laterSegmentsUsed);
+            decideOnDamage();
             // If the fsync of the zeros fails, the next start finds them in the page cache, but must write them again.
             parts.state.beginTruncation(recovered.last() + 1);
             segment.zero(end.recordStart(), segment.capacity);
@@ -129,8 +136,8 @@ final class LogRecovery {
                     + "; it was never acknowledged, and a start cuts it off";
         }
         if (segment.isEmpty() && laterSegmentsUsed) {
-            segment.delete();
-            removedEmptySegment = true;
+            segment.close();
+            skipped.add(segment);
         } else {
             recovered.add(segment);
         }
@@ -178,6 +185,13 @@ final class LogRecovery {
             }
         }
         return found;
+    }
+
+    /** Called after the last entry is read and before the log is changed, because it may reject the directory. */
+    private void decideOnDamage() {
+        parts.damage.notePeers(recovered.configuration());
+        undecided.forEach(this::quarantineOrReject);
+        undecided.clear();
     }
 
     private void quarantineOrReject(String name, LogException invalid) {

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.log;
 
+import io.raftqueue.internal.engine.consensus.Configuration;
 import io.raftqueue.internal.engine.consensus.Entry;
 import io.raftqueue.internal.engine.log.disk.DiskFile;
 import java.io.IOException;
@@ -8,6 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** The segments and entries that recovery has read so far. */
 final class RecoveredLog {
@@ -24,6 +26,7 @@ final class RecoveredLog {
     private long last;
     private long lastTerm;
     private long lastTime;
+    private @Nullable Configuration configuration;
 
     RecoveredLog(LogComponents parts, SnapshotFile snapshot) {
         this.parts = parts;
@@ -42,6 +45,12 @@ final class RecoveredLog {
 
     long lastTime() {
         return lastTime;
+    }
+
+    /** Returns the newest configuration after the snapshot, or null. */
+    @Nullable
+    Configuration configuration() {
+        return configuration;
     }
 
     /** Adds a segment. An empty one is kept for later use. */
@@ -100,8 +109,9 @@ final class RecoveredLog {
             parts.terms.add(entry.index(), entry.term());
             if (entry.internal()) {
                 parts.internal.add(entry.index());
-                if (entry.index() > snapshotIndex) {
-                    parts.damage.notePeers(entry.payload());
+                Configuration changed = LogDamage.configurationIn(entry.payload());
+                if (changed != null && entry.index() > snapshotIndex) {
+                    configuration = changed;
                 }
             }
             parts.tail.add(entry);
