@@ -470,31 +470,32 @@ final class MembershipChanges {
                     + " files, lags or is unreachable: wait until one of them is up and repaired, or force the removal and"
                     + " risk losing those messages";
         }
-        String stalled = stalledVotersNeededWithout(target, now);
-        return stalled.isEmpty()
-                ? null
-                : "without " + target.id() + ", the majority would need " + stalled
-                        + ", where no entries are being stored: free disk space there, or let it catch up first";
+        List<Member> stalled = stalledVotersNeededWithout(target, now);
+        if (stalled.isEmpty()) {
+            return null;
+        }
+        String cause = stalled.stream().anyMatch(voter -> isReachable(voter, now))
+                ? "where no entries are being stored: free disk space there, or let it catch up first"
+                : "which cannot be reached: bring members back first";
+        String names = stalled.stream().map(Member::id).collect(Collectors.joining(", "));
+        return "without " + target.id() + ", the majority would need " + names + ", " + cause;
     }
 
-    /** Names the voters that respond but store nothing, if the others would be no majority after this removal. */
-    private String stalledVotersNeededWithout(Member target, long now) {
+    /** Returns the voters that respond but store nothing, if the others would be no majority after this removal. */
+    private List<Member> stalledVotersNeededWithout(Member target, long now) {
         Configuration next = current().without(target.incarnation());
         // The consensus module may count any other voter as live, even one whose connection has just broken.
         long timeoutMillis = consensus.options().electionTimeoutMin().toMillis();
         List<Member> silent = followersThat(
                 follower -> follower.millisSinceContact() < 0 || follower.millisSinceContact() > timeoutMillis, now);
-        Map<Boolean, List<String>> byStoring = next.voters().stream()
+        Map<Boolean, List<Member>> byStoring = next.voters().stream()
                 .filter(voter -> !silent.contains(voter))
-                .collect(Collectors.partitioningBy(
-                        voter -> isReachable(voter, now)
-                                && consensus.hasStoredInTerm(voter.incarnation())
-                                && consensus.nanosSinceStored(voter.incarnation(), now)
-                                        < VoterPolicy.UNRESPONSIVE_NANOS,
-                        Collectors.mapping(Member::id, Collectors.toList())));
+                .collect(Collectors.partitioningBy(voter -> isReachable(voter, now)
+                        && consensus.hasStoredInTerm(voter.incarnation())
+                        && consensus.nanosSinceStored(voter.incarnation(), now) < VoterPolicy.UNRESPONSIVE_NANOS));
         boolean needed =
                 target.voter() && byStoring.getOrDefault(true, List.of()).size() < next.majority();
-        return needed ? String.join(", ", byStoring.getOrDefault(false, List.of())) : "";
+        return needed ? byStoring.getOrDefault(false, List.of()) : List.of();
     }
 
     private boolean isOnlyIntactVoter(Member target, long now) {
