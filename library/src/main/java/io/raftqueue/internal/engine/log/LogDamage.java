@@ -252,12 +252,12 @@ public final class LogDamage {
         return true;
     }
 
-    /** Whether the file is sealed, and a snapshot can be written after its last entry. */
+    /** Whether the file is sealed, and its entries are applied. The snapshot of any later entry then does without it. */
     boolean isRepairable(Segment segment) {
         long applied = Math.max(
                 parts.watermark.committed(), parts.snapshots.newest().snapshot().index());
         return segment.compacted
-                || (segment != parts.segments.active() && !segment.isEmpty() && segment.lastIndex() < applied);
+                || (segment != parts.segments.active() && !segment.isEmpty() && segment.lastIndex() <= applied);
     }
 
     @GuardedBy("this")

@@ -43,4 +43,33 @@ class DamagedSnapshotEntryScenariosTest {
                         deposed.core.state().stats(NodeScenario.QUEUE).uid(), sent.firstId()))
                 .isEqualTo(body);
     }
+
+    /** Its log is the longest, so it wins every election, and a follower needs the damaged entry before a later one commits. */
+    @Test
+    void aLeaderThatFindsTheDamageKeepsRunningAndRepairs() {
+        SimulatedMember leader = scenario.leader();
+        SimulatedMember lagging = scenario.followers().get(0);
+        scenario.nodes.crash(lagging, false);
+        var body = new MessageBody(PAYLOAD.getBytes(US_ASCII), "", Map.of(), 0, null);
+        var sent = (Result.Sent) scenario.apply(new Command.Send(NodeScenario.QUEUE, body));
+        scenario.network = (to, message) -> false;
+        var unused = scenario.send(leader, 10_000, 1);
+        scenario.step(5);
+        scenario.within(5, leader.core.snapshots.take()::isDone);
+        BacklogCluster.garble(leader, PAYLOAD);
+        scenario.nodes.restart(leader);
+        scenario.nodes.start(lagging);
+        // The follower that has the entry acknowledges nothing until the damage is found.
+        scenario.network = (to, message) -> to == leader || to == lagging || !message.isBulk();
+        scenario.within(30, leader.core::isDamaged);
+
+        scenario.network = (to, message) -> true;
+        scenario.advance(60);
+
+        assertThat(scenario.nodes.violations).isEmpty();
+        assertThat(leader.core.isDamaged()).isFalse();
+        assertThat(lagging.readBody(
+                        lagging.core.state().stats(NodeScenario.QUEUE).uid(), sent.firstId()))
+                .isEqualTo(body);
+    }
 }
