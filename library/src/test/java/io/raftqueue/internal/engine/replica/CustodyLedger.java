@@ -108,7 +108,8 @@ final class CustodyLedger {
         account.incarnation = m.incarnation();
         account.upAt = nodes.now;
         ledAt = m.leads() ? nodes.now : ledAt;
-        account.known = Math.max(account.known, m.compared);
+        // A follower applies committed entries before its own fsync, so a power cut can take some that it knew.
+        account.known = Math.min(Math.max(account.known, m.compared), m.core.log.lastIndex());
         account.hiddenByCache |= view.recordsDamage() && isHiddenByCache(m, account);
         if (!view.recordsDamage()
                 && !view.rejoining()

@@ -34,8 +34,7 @@ final class NodeRecovery {
     boolean run() {
         nodes.log(() -> "-- all outages end");
         faults.endOutages(1);
-        Configuration committed = nodes.committed.configuration;
-        if (oracle.members.owners(committed.voters()).size() < committed.majority()) {
+        if (hasLostCommittedMajority() && !oracle.budget.canElect(m -> true)) {
             oracle.excuse(Excuse.MAJORITY_LOST);
             if (!oracle.plan.reckless()) {
                 nodes.reportViolation("voters: the majority is gone, although no fault has overdrawn the budget");
@@ -67,6 +66,12 @@ final class NodeRecovery {
         }
         explainStuck();
         return false;
+    }
+
+    /** A pending change may still have a majority, whose leader then commits it. */
+    private boolean hasLostCommittedMajority() {
+        Configuration committed = nodes.committed.configuration;
+        return oracle.members.owners(committed.voters()).size() < committed.majority();
     }
 
     /** Within two minutes all calls must complete, the queues must be empty and all members must agree. */
@@ -133,7 +138,9 @@ final class NodeRecovery {
         if (!nodes.violations.isEmpty()) {
             return;
         }
-        if (oracle.members.isBlockedByUnforeseeableFailure()) {
+        if (oracle.plan.reckless() && hasLostCommittedMajority()) {
+            oracle.excuse(Excuse.MAJORITY_LOST);
+        } else if (oracle.members.isBlockedByUnforeseeableFailure()) {
             oracle.excuse(Excuse.PENDING_CHANGE);
         } else if (!oracle.budget.hasMajority(oracle.budget::canStart) && oracle.budget.hasMajority(m -> true)) {
             oracle.excuse(Excuse.DAMAGE_WITHOUT_A_LEADER);
