@@ -15,6 +15,7 @@ enum Excuse {
     LEADER_CANNOT_SEND("library/docs/guarantees.md", "A leader whose disk hangs stays the leader"),
     SLOW_LEADER("library/docs/guarantees.md", "leadership does not move while its heartbeats arrive"),
     TAKE_FINDS_DAMAGE("library/docs/design.md", "a take that finds it loses those messages"),
+    UNKNOWN_RELEASE("server-launcher/docs/upgrades.md", "may be refused until that member is started or removed"),
     RESERVE_USED_UP(
             "server-launcher/docs/deployment.md",
             "If that uses up the node's reserve, it responds with 507 until space is freed"),

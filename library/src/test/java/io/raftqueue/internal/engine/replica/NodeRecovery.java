@@ -2,6 +2,8 @@ package io.raftqueue.internal.engine.replica;
 
 import io.raftqueue.internal.engine.consensus.Configuration;
 import io.raftqueue.internal.engine.consensus.Member;
+import io.raftqueue.internal.engine.net.PeerMessage.Admin;
+import io.raftqueue.internal.model.command.CommandCodec;
 import io.raftqueue.internal.model.command.ReplicatedQueueStats;
 import io.raftqueue.internal.model.health.HealthIssue;
 import java.util.ArrayList;
@@ -54,7 +56,7 @@ final class NodeRecovery {
                     return nodes.members.stream().allMatch(m -> m.retired || oracle.custody.isCaughtUp(m));
                 });
         faults.disks.disarm();
-        if (!converge() && !(undoExcusedDamage() && converge())) {
+        if (!converge() && !(undoExcusedDamage() && converge()) && !(removeMembersOfUnknownRelease() && converge())) {
             explainStuck();
             return false;
         }
@@ -117,6 +119,22 @@ final class NodeRecovery {
                 m.disk.undoFlips();
                 oracle.custody.onDamaged(m);
             }
+        }
+        return true;
+    }
+
+    /** A lost member whose release the leader does not know blocks the workloads' newer commands, until it is removed. */
+    private boolean removeMembersOfUnknownRelease() {
+        SimulatedMember leader = nodes.servingLeader();
+        List<Member> lost = nodes.committed.configuration.members().stream()
+                .filter(member -> oracle.custody.ownerOf(member) == null)
+                .toList();
+        if (leader == null || leader.core.membership.formatLevel() == CommandCodec.LEVEL || lost.isEmpty()) {
+            return false;
+        }
+        oracle.excuse(Excuse.UNKNOWN_RELEASE);
+        for (Member member : lost) {
+            nodes.run(leader, () -> leader.requestChange(Admin.Kind.REMOVE, member.id(), "", DRAIN_NANOS));
         }
         return true;
     }

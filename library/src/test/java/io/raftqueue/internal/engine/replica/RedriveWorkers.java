@@ -154,22 +154,24 @@ final class RedriveWorkers extends CommandWorkers implements CommittedHistory.Co
 
     private void configure(SimulatedMember at) {
         long capacity = shape == Shape.MIXED ? 20L * nodes.random.nextInt(2) : 0;
-        submit(at, new Command.Configure(DEAD_LETTERS, capacity, 0));
-        submit(at, creation());
-    }
-
-    private Command creation() {
         Map<Setting, Long> settings = new EnumMap<>(Map.of(Setting.MAX_DELIVERIES, 3L));
         if (shape == Shape.TENANTS) {
             settings.put(Setting.TENANT_MAX_LEASED, 6L);
             settings.put(Setting.TENANT_RATE_MESSAGES, 20L);
             settings.put(Setting.TENANT_MAX_MESSAGES, 25L);
         }
-        String holder = hasDeadLetterQueue ? DEAD_LETTERS : null;
-        return new Command.Configure(
-                QUEUE,
-                settings,
-                new ConfigureOptions(ConfigureOptions.Precondition.ABSENT, holder, Map.of(), Set.of(), 0));
+        submit(at, new Command.Configure(DEAD_LETTERS, capacity, 0));
+        submit(
+                at,
+                new Command.Configure(
+                        QUEUE,
+                        settings,
+                        new ConfigureOptions(
+                                ConfigureOptions.Precondition.ABSENT,
+                                hasDeadLetterQueue ? DEAD_LETTERS : null,
+                                Map.of(),
+                                Set.of(),
+                                0)));
     }
 
     private void send(SimulatedMember at) {
@@ -327,9 +329,6 @@ final class RedriveWorkers extends CommandWorkers implements CommittedHistory.Co
     public boolean drain(SimulatedMember leader, List<SimulatedMember> activeMembers) {
         QueueState state = leader.core.state();
         ReplicatedQueueStats stats = state.stats(QUEUE);
-        if (stats == null && isCreationRefused(leader)) {
-            return true; // nothing was sent
-        }
         if (stats == null || !redriven) {
             act(leader);
             return false;
@@ -361,16 +360,6 @@ final class RedriveWorkers extends CommandWorkers implements CommittedHistory.Co
             }
         }
         return !redriving && stats.totalMessages() + dead == 0;
-    }
-
-    /**
-     * A command of a level that the log lacks needs every member's level ("Versioned formats" in design.md).
-     * A leader that has started after a member was lost never learns that member's, and nobody here removes the member.
-     */
-    private boolean isCreationRefused(SimulatedMember leader) {
-        return leader.core.membership.formatLevel() < creation().level()
-                && nodes.committed.configuration.members().stream()
-                        .anyMatch(member -> nodes.oracle.custody.ownerOf(member) == null);
     }
 
     /** The cleaner may leave as much garbage as it would have to rewrite, and a segment. */
