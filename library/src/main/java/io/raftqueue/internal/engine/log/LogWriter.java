@@ -314,6 +314,7 @@ final class LogWriter {
     void storeCommitted() throws IOException {
         files.lock();
         try {
+            parts.gate.check(); // a truncation that failed meanwhile has left the durable index too high
             if (parts.watermark.hasNewerCommit(durable)) {
                 parts.watermark.write(parts.state.generation(), durable);
             }
@@ -345,13 +346,18 @@ final class LogWriter {
         try {
             forceAll(); // so that all remaining entries are durable and none is buffered
             long offset = offsetOf(index);
-            parts.reserve.useFor(() -> parts.state.beginTruncation(index));
-            truncateFiles(index, offset);
-            parts.reserve.useFor(parts.state::endTruncation);
-            written = index - 1;
-            durable = Math.min(durable, index - 1);
-            parts.watermark.write(parts.state.generation(), durable);
-            unforced.clear(parts.segments.active());
+            try {
+                parts.reserve.useFor(() -> parts.state.beginTruncation(index));
+                truncateFiles(index, offset);
+                parts.reserve.useFor(parts.state::endTruncation);
+                written = index - 1;
+                durable = Math.min(durable, index - 1);
+                parts.watermark.write(parts.state.generation(), durable);
+                unforced.clear(parts.segments.active());
+            } catch (RuntimeException | Error e) {
+                parts.gate.abort(e); // or closing would store the old durable index under the new generation
+                throw e;
+            }
         } catch (IOException e) {
             throw parts.gate.fail("truncating the log at entry " + index, e);
         } finally {
