@@ -54,11 +54,16 @@ public final class LogVerifier {
         files.clear();
         parts.damage
                 .files()
-                .filter(file -> recheck ? file.damaged : parts.damage.isRepairable(file))
+                .filter(file -> recheck ? file.damaged : parts.damage.isRepairable(file) && isDurable(file))
                 .forEach(files::add);
         long bytes = recheck == parts.damage.isSnapshotDamaged() ? verifySnapshot() : 0;
         begun = true;
         return bytes;
+    }
+
+    /** Even committed entries of a sealed segment may be only in {@link UnforcedEntries}, if the disk lags. */
+    private boolean isDurable(Segment file) {
+        return file.compacted || file.lastIndex() <= parts.writer.durable();
     }
 
     private long verifySnapshot() {
