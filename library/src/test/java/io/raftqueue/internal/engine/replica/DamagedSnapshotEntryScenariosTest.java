@@ -72,4 +72,29 @@ class DamagedSnapshotEntryScenariosTest {
                         lagging.core.state().stats(NodeScenario.QUEUE).uid(), sent.firstId()))
                 .isEqualTo(body);
     }
+
+    /** A start reads the internal entries of the whole log, but needs none that the snapshot covers. */
+    @Test
+    void aMemberRestartsAndRepairsIfAConfigurationInThatSegmentIsDamaged() {
+        SimulatedMember damaged = scenario.leader();
+        var body = new MessageBody("a small order".getBytes(US_ASCII), "", Map.of(), 0, null);
+        var sent = (Result.Sent) scenario.apply(new Command.Send(NodeScenario.QUEUE, body));
+        scenario.network = (to, message) -> false;
+        var unused = scenario.send(damaged, 10_000, 1);
+        scenario.step(5);
+        scenario.within(5, damaged.core.snapshots.take()::isDone);
+        damaged.disk.flip(BacklogCluster.file(damaged, "log-", ".seg"), 130, 0xFF); // in the first entry
+        damaged.core.log.newVerifier().verify(Long.MAX_VALUE);
+        assertThat(damaged.core.isDamaged()).isTrue();
+
+        scenario.nodes.restart(damaged);
+        scenario.network = (to, message) -> true;
+        scenario.advance(60);
+
+        assertThat(scenario.nodes.violations).isEmpty();
+        assertThat(damaged.core.isDamaged()).isFalse();
+        assertThat(damaged.readBody(
+                        damaged.core.state().stats(NodeScenario.QUEUE).uid(), sent.firstId()))
+                .isEqualTo(body);
+    }
 }
