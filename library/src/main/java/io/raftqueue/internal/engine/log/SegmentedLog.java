@@ -170,10 +170,10 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
             try {
                 found.addAll(read(index, index, 1));
             } catch (MissingBodiesException missing) {
-                if (index >= firstIndex()) {
+                if (index >= firstIndex() && index > snapshotIndex()) {
                     throw parts.damage.fail(missing);
                 }
-                found.clear(); // the log begins after the damaged segment now
+                found.clear(); // the snapshot has its configuration, and the earlier ones may be outdated
             }
         }
         return found;
