@@ -238,7 +238,7 @@ final class SnapshotStore {
     }
 
     void releaseKept() {
-        for (Long index : kept) {
+        for (Long index : List.copyOf(kept)) {
             kept.remove(index); // first, because the deletion may fail, and a second release would be a reader's
             release(index);
         }
