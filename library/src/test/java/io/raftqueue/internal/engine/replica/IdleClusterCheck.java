@@ -61,10 +61,11 @@ final class IdleClusterCheck {
             changes = -changes(members);
             advance(WINDOW_SECONDS);
             changes += changes(members);
-            // A repair waits between its steps, and must end.
+            // A repair waits between its steps, and an abandoned transfer for its timeout. Both must end.
             changes += members.stream()
                     .filter(m -> m.core.log.damage().status().exists()
-                            || m.core.log.damage().isSnapshotDamaged())
+                            || m.core.log.damage().isSnapshotDamaged()
+                            || DiskView.isReceivingSnapshot(m.disk))
                     .count();
             require(
                     "all members",

@@ -133,7 +133,10 @@ final class NodeHealthCheck {
     private boolean followsLeader(SimulatedMember m) {
         SimulatedMember leader = nodes.servingLeader();
         Configuration committed = nodes.committed.configuration;
-        List<SimulatedMember> working = ledger.workingVoters(committed);
+        // A damaged leader sends no snapshot until its repair ends.
+        List<SimulatedMember> working = ledger.workingVoters(committed).stream()
+                .filter(voter -> leader == null || !oracle.hadDiskFault(leader) || oracle.custody.isCaughtUp(voter))
+                .toList();
         return working.size() >= committed.majority()
                 && working.contains(leader)
                 && ledger.pending().isEmpty()
