@@ -85,7 +85,7 @@ class InterruptedChangesTest {
                 assertThat(n).as("operations").isGreaterThan(3);
                 return;
             }
-            Throwable refusal = catchThrowable(parts.writer::storeCommitted);
+            assertThat(catchThrowable(parts.writer::storeCommitted)).isInstanceOf(LogFailedException.class);
             assertIntact(disk.killed());
         }
     }
