@@ -23,6 +23,7 @@ final class MemberFaults {
     private final NodePlan plan;
     private final RandomGenerator random;
     private final NodeTraffic traffic;
+    private long requestsEndAt;
 
     MemberFaults(SimulatedNodes nodes, NodeTraffic traffic) {
         this.nodes = nodes;
@@ -77,7 +78,7 @@ final class MemberFaults {
         if (freeSlots() > 0 && random.nextBoolean()) {
             var unused = add();
         } else if (NodeTraffic.acceptsCalls(via)) {
-            nodes.run(via, () -> via.requestChange(Admin.Kind.JOIN, other.name, other.address, CHANGE_TIMEOUT_NANOS));
+            request(via, Admin.Kind.JOIN, other);
         } else {
             return false;
         }
@@ -101,7 +102,7 @@ final class MemberFaults {
             return false;
         }
         dismissed.add(other);
-        nodes.run(via, () -> via.requestChange(Admin.Kind.REMOVE, other.name, "", CHANGE_TIMEOUT_NANOS));
+        request(via, Admin.Kind.REMOVE, other);
         runBriefly();
         return true;
     }
@@ -114,10 +115,21 @@ final class MemberFaults {
                     && m.up
                     && dismissed.contains(m)
                     && leader.core.consensus.member(m.incarnation()) == null) {
-                nodes.run(leader, () -> leader.requestChange(Admin.Kind.JOIN, m.name, m.address, CHANGE_TIMEOUT_NANOS));
+                request(leader, Admin.Kind.JOIN, m);
                 return;
             }
         }
+    }
+
+    private void request(SimulatedMember via, Admin.Kind kind, SimulatedMember target) {
+        String address = kind == Admin.Kind.JOIN ? target.address : "";
+        nodes.run(via, () -> via.requestChange(kind, target.name, address, CHANGE_TIMEOUT_NANOS));
+        requestsEndAt = nodes.now + 2 * CHANGE_TIMEOUT_NANOS; // a leader counts the timeout from the request's arrival
+    }
+
+    /** Whether a request may still begin a change, such as a removal that waits for a repair. */
+    boolean mayStillChange() {
+        return nodes.now < requestsEndAt;
     }
 
     /** Runs a few rounds, so that the next fault hits in the middle of a membership change. */

@@ -115,7 +115,8 @@ final class NodeHealthCheck {
             case "no-leader", "majority-lost", "removed" -> !followsLeader(m);
             case "not-ready" ->
                 !followsLeader(m) || oracle.hadDiskFault(m) || !nodes.committed.configuration.isVoter(m.incarnation());
-            case "sends-refused" -> nodes.members.stream().anyMatch(other -> isLowOnSpace(other, 1));
+            case "sends-refused" ->
+                nodes.members.stream().anyMatch(other -> isLowOnSpace(other, 1) || hasOutdatedLackOfSpace(other));
             case "disk-nearly-full" -> isLowOnSpace(m, 2);
             case "damaged-files" -> oracle.hadDiskFault(m);
             default -> false;
@@ -143,6 +144,11 @@ final class NodeHealthCheck {
                 && ledger.works(m)
                 && ledger.areConnected(m, leader)
                 && oracle.custody.isCaughtUp(m);
+    }
+
+    /** A disk that hangs delays the check that would find its space again. */
+    private static boolean hasOutdatedLackOfSpace(SimulatedMember m) {
+        return m.up && m.hasSlowDisk() && m.core.disk.stats().belowWatermark();
     }
 
     /** The watermark grows by a released reserve, and by a large snapshot. */

@@ -174,7 +174,7 @@ final class NodeRecovery {
     private void awaitMembership() {
         boolean settled = traffic.within(MEMBERSHIP_MILLIS, () -> {
             nodes.supervise();
-            return hasFinalMembers(nodes.committed.configuration);
+            return !faults.membership.mayStillChange() && hasFinalMembers(nodes.committed.configuration);
         });
         if (!settled && nodes.violations.isEmpty()) {
             nodes.reportViolation(NodeSchedule.STUCK + "the members do not settle: " + nodes.describeMembers());
