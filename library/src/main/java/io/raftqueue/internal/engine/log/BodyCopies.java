@@ -95,7 +95,7 @@ public record BodyCopies(long covered, List<byte[]> intact, List<byte[]> correct
     /**
      * Returns the records that a repair may store, ordered by queue and ID: those that were asked for, and are intact or confirmed.
      *
-     * @param witness the corrected records of another member
+     * @param witness the corrected or intact records of another member
      */
     List<byte[]> trusted(List<MessageRange> wanted, List<byte[]> witness) {
         Map<MessageId, byte[]> witnessed = new HashMap<>();

@@ -29,6 +29,9 @@ import org.jspecify.annotations.Nullable;
  * its record and slot, the identity of the sealed file and the magic. After any mismatch, readers use the records again,
  * whose own checksums decide about corruption, and the file is rebuilt.
  *
+ * <p>A sealed file that is recorded as damaged keeps its offsets after a mismatch. They are the only way to the intact
+ * bodies of a damaged record, and takes rely on reading whatever a {@link DamageSurvey} has read.
+ *
  * <p>Any thread may read. Writing holds {@link SnapshotStore#publishing}.
  */
 final class BodyOffsets {
@@ -224,6 +227,9 @@ final class BodyOffsets {
             });
             return wanted.isEmpty() ? null : read(file, size, wanted, window);
         } catch (IOException unusable) {
+            if (file.damaged) { // the fault may be in a following body
+                return window > 0 ? bodies(file, uid, id, 0) : null;
+            }
             file.offsetsBytes = 0; // the caller reads the record instead, which reports an error of the sealed file
             return null;
         } finally {

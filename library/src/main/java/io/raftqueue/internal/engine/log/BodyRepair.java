@@ -2,6 +2,7 @@ package io.raftqueue.internal.engine.log;
 
 import io.raftqueue.internal.engine.log.disk.DiskFullException;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -91,7 +92,9 @@ public final class BodyRepair {
                 supplied.corrected().stream().map(BodyCopies::rangeOf).toList();
         BodyCopies own = new BodyCollector(parts, Long.MAX_VALUE).collect(unconfirmed);
         long maxKeptFree = parts.reserve.isPresent() ? margin() : parts.reserve.bytes() / 2;
-        write(supplied.trusted(wanted, own.corrected()), maxKeptFree);
+        List<byte[]> witness = new ArrayList<>(own.corrected());
+        witness.addAll(own.intact()); // offsets can find intact bodies in a damaged record
+        write(supplied.trusted(wanted, witness), maxKeptFree);
     }
 
     private long margin() {

@@ -12,11 +12,13 @@ import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk.Fault;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntPredicate;
@@ -283,6 +285,54 @@ class WideLogTest {
             node.drain();
             assertThat(node.reclaim().files().bytes(name)).isEqualTo(offsets);
         }
+    }
+
+    /** Returns a node whose first segment is recorded as damaged, with a flipped bit in each of these messages. */
+    private static Node withDamagedBodies(int queues, boolean peers, long... numbers) {
+        Node node = new Node(new SimulatedDisk(), OPTIONS.withSegmentBytes(4096), queues)
+                .send(8, 30, 40, 0)
+                .snapshot()
+                .reclaim()
+                .restarted();
+        assertThat(node.names(".offsets")).contains("log-000000000001.offsets");
+        String name = "log-000000000001.seg";
+        for (long number : numbers) {
+            byte[] start = ByteBuffer.allocate(9).putLong(number).put((byte) 1).array();
+            int at = new String(node.files().bytes(name), StandardCharsets.ISO_8859_1)
+                    .indexOf(new String(start, StandardCharsets.ISO_8859_1));
+            node.files().flip(name, at + 20, 1);
+        }
+        node.log.damage().setRepairable(peers);
+        assertThat(node.log.damage().report(name, new IOException("a flipped bit")))
+                .isTrue();
+        return node;
+    }
+
+    /** A take does not wait for these queues, so it would remove a message that it cannot deliver. */
+    @ParameterizedTest(name = "peers during the survey: {0}, afterwards: {1}")
+    @CsvSource({"true, true", "false, false", "false, true"})
+    @Tag("deterministic")
+    void bodiesThatASurveyHasReadBesideADamagedOneStayReadable(boolean peers, boolean peersAfterwards) {
+        Node node = withDamagedBodies(240, peers, 20); // one message in each queue, so none is read ahead
+        assertThat(new DamageSurvey(node.log).step()).isTrue();
+        node.log.damage().setRepairable(peersAfterwards);
+
+        Set<Long> held = node.log.damage().status().queues();
+        assertThat(held).contains(21L).doesNotContain(31L);
+        LongStream.rangeClosed(1, 240)
+                .filter(queue -> !held.contains(queue))
+                .forEach(queue -> node.check(queue, 1, queue - 1));
+    }
+
+    /** Otherwise the result of a survey would not hold for a reader with another window. */
+    @Test
+    @Tag("deterministic")
+    void aBodyOfADamagedRecordIsReadableEvenIfReadingAheadFails() {
+        Node node = withDamagedBodies(30, true, 20, 35); // the second is message 2 of queue 6
+
+        assertThat(node.log.damage().isFirstReadable(new MessageRange(6, 1, 1))).isTrue();
+        assertThat(node.log.damage().isFirstReadable(new MessageRange(6, 2, 1))).isFalse();
+        node.check(6, 1, 5);
     }
 
     @Test
