@@ -118,6 +118,11 @@ record DiskView(
         return Integer.MAX_VALUE;
     }
 
+    static boolean isEmptySegment(SimulatedDisk disk, String segment) {
+        ByteBuffer bytes = ByteBuffer.wrap(disk.bytes(segment));
+        return bytes.limit() < FIRST_INDEX + Long.BYTES || bytes.getLong(FIRST_INDEX) == 0;
+    }
+
     static String indexOf(String segment) {
         return segment.replace(".seg", ".idx");
     }

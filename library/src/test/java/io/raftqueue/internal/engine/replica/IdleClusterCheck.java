@@ -80,12 +80,15 @@ final class IdleClusterCheck {
         }
         for (SimulatedMember m : members) {
             ResourceUsage f = ResourceUsage.of(m);
+            List<String> spares = sparesFromACrash(m);
+            long spareBytes =
+                    spares.stream().mapToLong(name -> m.disk.bytes(name).length).sum();
             require(
                     m.name,
-                    f.disk(),
+                    f.disk() - spareBytes,
                     DISK + SEGMENTS * f.segment() + retainedBytes(members) + oversize(m),
                     "bytes on disk");
-            require(m.name, f.files(), FILES, "files");
+            require(m.name, f.files() - spares.size(), FILES, "files");
             require(m.name, f.open(), OPEN_FILES, "open files");
             require(
                     m.name,
@@ -100,6 +103,14 @@ final class IdleClusterCheck {
             require(m.name, f.index(), maxIndexBytes(m), "bytes of memory for its log's index");
             require(m.name, f.calls(), 0, "open calls and unread takes");
         }
+    }
+
+    /** A crash leaves the segments of the entries that were not written yet. The log keeps them for later entries. */
+    private static List<String> sparesFromACrash(SimulatedMember m) {
+        return m.segmentsAtStart.stream()
+                .filter(name -> m.disk.names().contains(name) && DiskView.isEmptySegment(m.disk, name))
+                .skip(1)
+                .toList();
     }
 
     /** The active segment may have been created for a large entry that was never stored. */

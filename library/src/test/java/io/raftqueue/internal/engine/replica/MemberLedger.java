@@ -45,6 +45,8 @@ final class MemberLedger {
     private final LiveBodies live;
     private final Map<SimulatedMember, Term> terms = new HashMap<>();
 
+    private final Map<SimulatedMember, Long> outdatedReportAt = new HashMap<>();
+
     /** For each appended configuration, the voters that its leader could take for live. */
     private final Map<Configuration, Set<UUID>> liveAtAppend = new HashMap<>();
 
@@ -73,6 +75,11 @@ final class MemberLedger {
     }
 
     void onReceive(SimulatedMember m, PeerMessage.Envelope envelope) {
+        if (envelope.message() instanceof PeerMessage.LeaderReport report
+                && nodes.members.stream()
+                        .noneMatch(other -> other.leads() && other.core.consensus.term() == report.term())) {
+            outdatedReportAt.put(m, nodes.now);
+        }
         if (envelope.message() instanceof PeerMessage.Consensus consensus) {
             if (consensus.envelope().message() instanceof AppendResponse response) {
                 onDurable(m, envelope.sender(), response.durable());
@@ -80,6 +87,11 @@ final class MemberLedger {
                 onDurable(m, envelope.sender(), response.durable());
             }
         }
+    }
+
+    /** Whether a report of a former leader has reached the member since its start, which may be older than any failure. */
+    boolean hasOutdatedReport(SimulatedMember m) {
+        return outdatedReportAt.getOrDefault(m, -1L) >= m.startedAt;
     }
 
     void observe(SimulatedMember m) {

@@ -118,7 +118,7 @@ final class NodeHealthCheck {
             case "sends-refused" ->
                 nodes.members.stream().anyMatch(other -> isLowOnSpace(other, 1) || hasOutdatedLackOfSpace(other));
             case "disk-nearly-full" -> isLowOnSpace(m, 2);
-            case "damaged-files" -> oracle.hadDiskFault(m);
+            case "damaged-files" -> oracle.hadDiskFault(m) || oracle.wasDamagedLately(m);
             default -> false;
         };
     }

@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  * to it, and it decides whether a stop or an unreadable body has an injected cause.
  */
 final class NodeOracle {
-    /** A repair that follows a passing read error has ended by then. */
-    private static final long READ_FAULT_NANOS = 45_000 * SimulatedNodes.MILLI;
+    /** A repair that follows a passing error has ended by then. */
+    private static final long REPAIR_NANOS = 45_000 * SimulatedNodes.MILLI;
 
     final NodePlan plan;
     final LiveBodies live;
@@ -30,6 +30,7 @@ final class NodeOracle {
     private final SimulatedNodes nodes;
     private final Map<SimulatedMember, Set<Activity>> activities = new HashMap<>();
     private final Map<SimulatedMember, Long> readFaultAt = new HashMap<>();
+    private final Map<SimulatedMember, Long> damagedAt = new HashMap<>();
     private final Map<SimulatedMember, Long> writeFaultAt = new HashMap<>();
     private final Map<SimulatedMember, String> newestCompactedFile = new HashMap<>();
     private final Map<SimulatedMember, Long> compactedAt = new HashMap<>();
@@ -47,6 +48,9 @@ final class NodeOracle {
     void observe(SimulatedMember m) {
         custody.observe(m);
         members.observe(m);
+        if (custody.view(m).hasDamage()) {
+            damagedAt.put(m, nodes.now);
+        }
         Set<Activity> now = activitiesOf(m);
         Set<Activity> before = activities.put(m, now);
         if (before != null && !before.containsAll(now)) {
@@ -140,12 +144,21 @@ final class NodeOracle {
     }
 
     boolean hadReadFault(SimulatedMember m) {
-        return readFaultAt.containsKey(m) && nodes.now - readFaultAt.get(m) < READ_FAULT_NANOS;
+        return isRecent(readFaultAt.get(m));
     }
 
     /** Whether the member may lack a body, or have lacked one lately: by damage, a read error, or the leader's permission. */
     boolean hadDiskFault(SimulatedMember m) {
         return custody.view(m).hasDamage() || hadReadFault(m);
+    }
+
+    /** Whether its damage may have ended unnoticed. After an interrupted step, only the repair's next attempt finds out. */
+    boolean wasDamagedLately(SimulatedMember m) {
+        return isRecent(writeFaultAt.get(m)) && isRecent(damagedAt.get(m));
+    }
+
+    private boolean isRecent(@Nullable Long time) {
+        return time != null && nodes.now - time < REPAIR_NANOS;
     }
 
     /**

@@ -35,7 +35,7 @@ final class ReadinessCheck {
         Member own = m.core.consensus.member(m.incarnation());
         if (own != null && (own.voter() || m.facade().status().view().cluster().mayStandBy())) {
             boolean restarted = confirmedRun.put(m, m.startedAt) != null;
-            if (!own.voter()) {
+            if (!own.voter() && !oracle.members.hasOutdatedReport(m)) {
                 requireNoDeadVoter(m, own, restarted);
             }
         }

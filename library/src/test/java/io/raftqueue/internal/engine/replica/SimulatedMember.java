@@ -121,6 +121,9 @@ final class SimulatedMember extends NoOpEvents {
     /** When it last started. */
     long startedAt;
 
+    /** The segments that its last start has kept. */
+    List<String> segmentsAtStart = List.of();
+
     /** See {@link Environment#queueMap}. */
     Consumer<Map<String, Settings>> queueMap = changes -> {};
 
@@ -338,6 +341,7 @@ final class SimulatedMember extends NoOpEvents {
                 new HeapBudget(heapBytes)));
         up = true;
         startedAt = nodes.now;
+        segmentsAtStart = disk.list("log-", ".seg");
         startedBefore = true;
         paused = false;
         compared = log.snapshotIndex();
