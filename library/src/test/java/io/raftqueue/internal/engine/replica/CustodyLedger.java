@@ -268,7 +268,7 @@ final class CustodyLedger {
     boolean knowsOfDamage(SimulatedMember m, UUID other) {
         return other.equals(m.incarnation())
                 ? view(m).recordsDamage()
-                : nodes.now - account(m).notices.getOrDefault(other, NEVER) < NOTICE_NANOS;
+                : account(m).notices.getOrDefault(other, NEVER) > Math.max(m.startedAt, nodes.now - NOTICE_NANOS);
     }
 
     /** Whether a notice of the other member's damage may still count with this one. */
