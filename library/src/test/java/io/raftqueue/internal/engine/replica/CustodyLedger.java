@@ -237,7 +237,7 @@ final class CustodyLedger {
 
     void onReceive(SimulatedMember m, PeerMessage.Envelope envelope) {
         Account account = account(m);
-        if (envelope.message() instanceof PeerMessage.Damaged) {
+        if (envelope.message() instanceof PeerMessage.Damaged && m.core.consensus.member(envelope.sender()) != null) {
             account.notices.put(envelope.sender(), nodes.now);
         } else if (envelope.message() instanceof SpaceReport report && report.mayDelete()) {
             boolean mayMakeRoom = report.bytes() > 0

@@ -48,7 +48,9 @@ record DiskView(
         files.stream()
                 .filter(file -> file.damaged() && !file.name().startsWith(OLD_LOG))
                 .forEach(file -> damaged.add(file.name()));
-        boolean isRenaming = names.contains("rejoin") && !names.contains(OLD_LOG + "node.id");
+        boolean isRenaming = names.contains("rejoin")
+                && names.stream().anyMatch(name -> name.startsWith(OLD_LOG))
+                && !names.contains(OLD_LOG + "node.id");
         boolean mayNotStart = names.contains("node.id") && !names.contains("raft-state") && !isRenaming;
         for (String name : damaged) {
             mayNotStart |= isNeededAtStart(name, disk);

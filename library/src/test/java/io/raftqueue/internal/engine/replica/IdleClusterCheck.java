@@ -65,7 +65,7 @@ final class IdleClusterCheck {
             changes += members.stream()
                     .filter(m -> m.core.log.damage().status().exists()
                             || m.core.log.damage().isSnapshotDamaged()
-                            || DiskView.isReceivingSnapshot(m.disk))
+                            || m.core.transfers.isActive())
                     .count();
             require(
                     "all members",
