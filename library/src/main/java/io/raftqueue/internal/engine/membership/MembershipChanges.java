@@ -501,8 +501,10 @@ final class MembershipChanges {
     private boolean isOnlyIntactVoter(Member target, long now) {
         List<Member> lagging = followersThat(follower -> follower.match() < consensus.commitIndex(), now);
         return current().voters().stream()
-                .filter(voter -> isReachable(voter, now) && !damaged.test(voter))
-                .filter(voter -> voter.equals(target) || !lagging.contains(voter))
+                .filter(voter -> !damaged.test(voter))
+                .filter(voter -> voter.equals(target)
+                        ? !reachability.hasTimedOut(voter, now)
+                        : isReachable(voter, now) && !lagging.contains(voter))
                 .toList()
                 .equals(List.of(target));
     }

@@ -40,9 +40,14 @@ public final class Reachability {
     public boolean isReachable(Member member, long now) {
         return health.isUp(member.incarnation(), now)
                 && peers.connectionProblem(member) == null
-                && consensus.followers(now).stream()
-                        .filter(f -> f.member().incarnation().equals(member.incarnation()))
-                        .allMatch(f -> silentMillis(f, now) < TIMEOUT_MILLIS);
+                && !hasTimedOut(member, now);
+    }
+
+    /** Whether a follower has stopped responding to this leader. A broken connection alone may only have been reset. */
+    boolean hasTimedOut(Member member, long now) {
+        return consensus.followers(now).stream()
+                .anyMatch(f -> f.member().incarnation().equals(member.incarnation())
+                        && silentMillis(f, now) >= TIMEOUT_MILLIS);
     }
 
     /** Whether any message of this member has arrived since this node started. */

@@ -100,6 +100,24 @@ class RemovalBesideDamageScenariosTest {
         assertThat(remove(follower, false)).isCompleted();
     }
 
+    @Test
+    void aResetConnectionDoesNotEndTheProtection() {
+        start(2);
+        damage(leader);
+        CompletableFuture<JoinOutcome> removal =
+                leader.requestChange(Admin.Kind.REMOVE, follower.name, "", TimeUnit.SECONDS.toNanos(5));
+        scenario.advance(1);
+
+        scenario.nodes.isolate(follower);
+        scenario.nodes.breakConnections(follower);
+        scenario.step(30);
+        scenario.nodes.network.heal();
+
+        scenario.within(6, removal::isDone);
+        assertThat(removal).isCompletedExceptionally();
+        assertThat(failureOf(removal)).hasMessageContaining("only intact copy");
+    }
+
     @AfterEach
     void noMemberHasStopped() {
         assertThat(scenario.nodes.violations).isEmpty();
