@@ -1,10 +1,17 @@
 package io.raftqueue.internal.engine.replica;
 
 import java.util.List;
+import java.util.Set;
 import java.util.random.RandomGenerator;
 
 /** Injects the faults that the plan of a {@link NodeSchedule} has drawn, and ends them at random. */
 final class NodeFaults {
+    private static final Set<NodeFault> OUTAGES =
+            Set.of(NodeFault.KILL, NodeFault.POWER_CUT, NodeFault.PAUSE, NodeFault.PARTITION, NodeFault.SLOW_DISK);
+
+    private static final Set<NodeFault> THREATS_TO_COPIES =
+            Set.of(NodeFault.DAMAGE, NodeFault.READ_ERROR, NodeFault.FULL_DISK, NodeFault.WIPE, NodeFault.REMOVAL);
+
     final MemberFaults membership;
     final DiskFaults disks;
     private final SimulatedNodes nodes;
@@ -62,7 +69,10 @@ final class NodeFaults {
     }
 
     private void inject(SimulatedMember m) {
-        List<NodeFault> kinds = oracle.plan.faults();
+        injectOneOf(oracle.plan.faults(), m);
+    }
+
+    private void injectOneOf(List<NodeFault> kinds, SimulatedMember m) {
         if (kinds.isEmpty() || m.retired) {
             return;
         }
@@ -71,6 +81,30 @@ final class NodeFaults {
         Runnable record = oracle.prepareRecord(fault);
         if (inject(fault, m)) {
             record.run();
+            if (fault == NodeFault.SLOW_LINK || (OUTAGES.contains(fault) && random.nextInt(3) == 0)) {
+                leaveBehind(m);
+            }
+        }
+    }
+
+    /** Sends messages that this member misses, and injects further faults before the leader has noticed that it lags. */
+    private void leaveBehind(SimulatedMember lagging) {
+        SimulatedMember leader = nodes.servingLeader();
+        if (leader == null || leader == lagging) {
+            return;
+        }
+        for (int i = random.nextInt(12); i > 0 && NodeTraffic.acceptsCalls(leader); i--) {
+            var unused = traffic.queues.sendToBacklog(leader, oracle.plan.backlogMessageBytes());
+            traffic.step(10);
+        }
+        List<NodeFault> kinds = oracle.plan.faults().stream()
+                .filter(THREATS_TO_COPIES::contains)
+                .toList();
+        for (int i = random.nextInt(5); i > 0 && nodes.violations.isEmpty(); i--) {
+            injectOneOf(kinds, random.nextBoolean() ? leader : nodes.any());
+        }
+        if (random.nextBoolean()) { // the leader must then read them from its disk
+            nodes.network.dropAllOf(lagging.slot);
         }
     }
 
@@ -184,25 +218,11 @@ final class NodeFaults {
         return m.up;
     }
 
-    /** Some messages of the backlog are sent at once, so that the member falls behind while it keeps storing entries. */
     private boolean slowDownLink(SimulatedMember m) {
         if (nodes.network.inboundBytesPerSecond[m.slot] != 0) {
-            return false; // also bounds the recursion below by the number of members
+            return false;
         }
-        int messageBytes = oracle.plan.backlogMessageBytes();
-        nodes.network.inboundBytesPerSecond[m.slot] = (1L + random.nextInt(3)) * messageBytes;
-        for (int i = random.nextInt(12); i > 0; i--) {
-            SimulatedMember leader = nodes.servingLeader();
-            if (leader != null) {
-                var unused = traffic.queues.sendToBacklog(leader, messageBytes);
-                traffic.step(10);
-            }
-        }
-        SimulatedMember leader = nodes.servingLeader();
-        if (leader != null && random.nextBoolean()) { // while only some members have those messages
-            inject(leader);
-            inject(nodes.any());
-        }
+        nodes.network.inboundBytesPerSecond[m.slot] = (1L + random.nextInt(3)) * oracle.plan.backlogMessageBytes();
         return true;
     }
 
