@@ -88,6 +88,16 @@ public final class RaftQueueBuilder<T> {
         return this;
     }
 
+    /**
+     * See {@link RaftNodeBuilder#httpAddress}.
+     *
+     * @since 0.9.0
+     */
+    public RaftQueueBuilder<T> httpAddress(String httpAddress) {
+        node.httpAddress(httpAddress);
+        return this;
+    }
+
     /** See {@link RaftNodeBuilder#timeout}. */
     public RaftQueueBuilder<T> timeout(Duration timeout) {
         node.timeout(timeout);

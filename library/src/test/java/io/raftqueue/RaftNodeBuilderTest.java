@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import javax.management.ObjectName;
 import org.jgroups.JChannel;
 import org.junit.jupiter.api.DynamicTest;
@@ -75,6 +76,7 @@ class RaftNodeBuilderTest {
                 Map.entry("voters|3", b -> b.voters(3)),
                 Map.entry("raftAddress|a:1", b -> b.raftAddress("a:1")),
                 Map.entry("bindAddress|a:1", b -> b.bindAddress("a:1")),
+                Map.entry("httpAddress|a:1", b -> b.httpAddress("a:1")),
                 Map.entry("timeout|1s", b -> b.timeout(Duration.ofSeconds(1))),
                 Map.entry("maxMessageBytes|7", b -> b.maxMessageBytes(7)),
                 Map.entry("maxBatchBytes|7", b -> b.maxBatchBytes(7)),
@@ -94,6 +96,21 @@ class RaftNodeBuilderTest {
             assertThatThrownBy(() -> call.accept(builder), option)
                     .hasMessageStartingWith(option.replace("|", " was already set to "));
         });
+    }
+
+    /** The manual has one table of options for both. */
+    @Test
+    void bothBuildersHaveTheSameOptions() {
+        assertThat(options(RaftQueueBuilder.class))
+                .isNotEmpty()
+                .containsExactlyInAnyOrderElementsOf(options(RaftNodeBuilder.class));
+    }
+
+    private static List<String> options(Class<?> builder) {
+        return Stream.of(builder.getMethods())
+                .filter(method -> method.getReturnType() == builder)
+                .map(method -> method.getName() + List.of(method.getParameterTypes()))
+                .toList();
     }
 
     @Test
