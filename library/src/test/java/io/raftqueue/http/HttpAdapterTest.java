@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftqueue.RaftNode;
+import io.raftqueue.internal.engine.replica.LoggedLines;
+import io.raftqueue.internal.http.routes.CommentRoutes;
 import io.raftqueue.internal.node.SingleNodeFixture;
 import io.raftqueue.simulation.ClassPaths;
 import io.raftqueue.simulation.FreePorts;
@@ -83,6 +85,25 @@ class HttpAdapterTest {
         start("localhost:0").close();
         assertThat(ManagementFactory.getPlatformMBeanServer().queryNames(new ObjectName("org.xnio:*"), null))
                 .isEmpty();
+    }
+
+    /** The queue of {@code RaftQueue.builder} is also that of the comments, so an application's orders would arrive empty. */
+    @Test
+    void theFirstCommentThatLosesFieldsLogsTheRouteForOtherMessages() throws IOException {
+        try (var http = start("localhost:0");
+                var log = new LoggedLines(CommentRoutes.class)) {
+            assertStatus(201, RawHttp.once(http.address(), "POST /send", "{\"author\":\"Ann\"}"));
+            assertThat(log.drain()).isEmpty();
+
+            for (int i = 0; i < 2; i++) {
+                assertStatus(201, RawHttp.once(http.address(), "POST /send", "{\"id\":\"A-1\",\"cents\":990}"));
+            }
+            assertThat(log.drain())
+                    .singleElement()
+                    .asString()
+                    .startsWith("WARN POST /send")
+                    .contains("POST /queues/default/messages");
+        }
     }
 
     @Test

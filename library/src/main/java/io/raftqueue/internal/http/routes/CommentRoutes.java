@@ -35,7 +35,10 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The comment API: {@code /send}, {@code /recieve} (also as {@code /receive}), {@code /stats}, {@code /join}, and
@@ -45,6 +48,7 @@ public final class CommentRoutes {
     /** The queue of the comments. */
     public static final String QUEUE = "default";
 
+    private static final Logger LOG = LoggerFactory.getLogger(CommentRoutes.class);
     private static final Response EMPTY_QUEUE =
             Response.json(200, "{\"Data\":{}}").with("Cache-Control", "no-store");
 
@@ -52,6 +56,7 @@ public final class CommentRoutes {
     private final RaftQueue<EncodedMessage> queue;
     private final AccessControl accessControl;
     private final Function<Call, String> baseUrl;
+    private final AtomicBoolean warnedOfDroppedFields = new AtomicBoolean();
 
     CommentRoutes(InternalNode node, AccessControl accessControl, Function<Call, String> baseUrl) {
         this.node = node;
@@ -79,6 +84,12 @@ public final class CommentRoutes {
             comment = Comment.parse(call.body());
         } catch (IOException e) {
             throw Problem.MALFORMED.reject("the body is not a comment: " + Json.errorMessage(e));
+        }
+        if (!comment.dropped().isEmpty() && !warnedOfDroppedFields.getAndSet(true)) {
+            LOG.warn(
+                    "POST /send has dropped fields of a message: it keeps only timestamp, author and content. Send any"
+                            + " other message with POST /queues/{}/messages. This warning is not repeated",
+                    QUEUE);
         }
         SendOptions options = SendJson.trace(call, node, 1, false).addTo(SendOptions.none(), Response.JSON, Map.of());
         return NumberedRequest.of(call, node, queue.withTimeout(timeout))
