@@ -40,8 +40,9 @@ class JavaSnippetsTest {
             + " import io.raftqueue.http.*; import io.raftqueue.testing.*; import io.opentelemetry.context.*; import io.opentelemetry.context.propagation.*;"
             + " import io.opentelemetry.api.trace.propagation.*; public class %s extends SnippetProgram { protected void run() throws Exception {\n";
 
-    /** These pages have whole programs, which EmbeddedTutorialIT and SpringTutorialTest run. */
-    private static final List<String> TUTORIALS = List.of("library/README.md", "library/spring-boot-starter/README.md");
+    /** These pages have whole programs, which ReadmeIT, EmbeddedTutorialIT and SpringTutorialTest run. */
+    private static final List<String> TUTORIALS =
+            List.of("README.md", "library/README.md", "library/spring-boot-starter/README.md");
 
     @TempDir
     Path directory;
