@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,6 +50,7 @@ final class CustodyLedger {
         long upAt;
         long damagedAt = NEVER;
         long recordedAt;
+        int flips;
 
         /** Whether a cache may have hidden the recorded damage at some time. */
         boolean hiddenByCache;
@@ -199,6 +201,7 @@ final class CustodyLedger {
         boolean restores = !account.view.damagedFiles().containsAll(before.damagedFiles());
         if (!restores && isAllowed.getAsBoolean()) {
             account.bytesAtStake.merge(file, bytes, Long::sum);
+            account.flips++;
             onDamaged(m);
             return true;
         }
@@ -286,13 +289,16 @@ final class CustodyLedger {
         return recorded && !account.hiddenByCache ? account.recordedAt : null;
     }
 
-    /** Whether the member has found all bodies readable, in a run in which it may have cached them before the damage. */
+    /**
+     * Whether the member has surveyed its bodies in a run in which it may have cached some before the damage. If it has found an
+     * unreadable one, only another flip can be hidden.
+     */
     private static boolean isHiddenByCache(SimulatedMember m, Account account) {
         LogDamage.Status status = m.core.log.damage().status();
         return m.startedAt <= account.damagedAt
                 && status.exists()
                 && status.surveyed()
-                && status.unreadable().isEmpty();
+                && (status.unreadable().isEmpty() || account.flips > 1);
     }
 
     /** Whether the member exists, and has never lost its log. */
@@ -332,10 +338,30 @@ final class CustodyLedger {
 
     /** Returns the live bodies of which none of these members has a clean copy that it knows to be committed. */
     BitSet withoutCleanCopy(Collection<SimulatedMember> holders) {
+        return withoutCleanCopy(holders, m -> account(m).known);
+    }
+
+    /**
+     * Whether a damaged leader that has not committed yet may need what no repair can fetch: an entry that it has not applied,
+     * a body that such an entry removes or moves, or a body whose suppliers have forgotten in a restart that it is committed.
+     */
+    boolean leaderNeedsUnappliedCopy(Collection<SimulatedMember> suppliers) {
+        for (SimulatedMember m : nodes.members) {
+            if (m.leads() && m != nodes.servingLeader() && view(m).hasDamage()) {
+                BitSet lacking = (BitSet) live.markers().clone();
+                lacking.andNot(view(m).clean());
+                return m.compared < nodes.committed.size()
+                        || lacking.intersects(withoutCleanCopy(suppliers, supplier -> supplier.compared));
+            }
+        }
+        return false;
+    }
+
+    private BitSet withoutCleanCopy(Collection<SimulatedMember> holders, ToLongFunction<SimulatedMember> commitIndex) {
         BitSet missing = (BitSet) live.markers().clone();
         for (SimulatedMember m : holders) {
             BitSet clean = view(m).clean();
-            long known = account(m).known;
+            long known = commitIndex.applyAsLong(m);
             for (int i = missing.nextSetBit(0); i >= 0; i = missing.nextSetBit(i + 1)) {
                 if (clean.get(i) && live.lastIndex(i) <= known) {
                     missing.clear(i);

@@ -11,6 +11,9 @@ enum Excuse {
             "server-launcher/docs/disaster-recovery.md",
             "It is a single node, or every member has lost the same messages"),
     COPIES_UNREACHABLE("server-launcher/docs/disaster-recovery.md", "The members that have the messages are down"),
+    COPY_NOT_APPLIED(
+            "server-launcher/docs/disaster-recovery.md",
+            "Members exchange only messages that both have applied and neither has removed"),
     DAMAGE_WITHOUT_A_LEADER("library/docs/design.md", "Without a leader the start fails."),
     LEADER_CANNOT_SEND("library/docs/guarantees.md", "A leader whose disk hangs stays the leader"),
     SLOW_LEADER("library/docs/guarantees.md", "leadership does not move while its heartbeats arrive"),

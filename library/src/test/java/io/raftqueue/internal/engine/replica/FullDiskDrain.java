@@ -72,6 +72,9 @@ final class FullDiskDrain {
         } else if (budget.hasLostLastCopy()) {
             oracle.excuse(Excuse.LAST_COPY);
             return;
+        } else if (oracle.custody.leaderNeedsUnappliedCopy(nodes.members)) {
+            oracle.excuse(Excuse.COPY_NOT_APPLIED);
+            return;
         }
         Predicate<SimulatedMember> isShort = m -> false;
         for (Shortage shortage : List.of(

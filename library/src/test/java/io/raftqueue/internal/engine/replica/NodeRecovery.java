@@ -164,6 +164,8 @@ final class NodeRecovery {
             oracle.excuse(Excuse.DAMAGE_WITHOUT_A_LEADER);
         } else if (oracle.budget.hasLostLastCopy()) {
             oracle.excuse(Excuse.LAST_COPY);
+        } else if (oracle.custody.leaderNeedsUnappliedCopy(nodes.members)) {
+            oracle.excuse(Excuse.COPY_NOT_APPLIED);
         } else {
             nodes.reportViolation(NodeSchedule.STUCK + "two minutes after all faults ended, "
                     + nodes.clients.calls.size() + " calls are open or members differ: " + nodes.describeMembers());

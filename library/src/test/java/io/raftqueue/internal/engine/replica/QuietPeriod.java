@@ -102,6 +102,9 @@ final class QuietPeriod {
             oracle.excuse(Excuse.PENDING_CHANGE);
         } else if (besideRepair && !oracle.budget.hasCopies(m -> reaches(m, working))) {
             oracle.excuse(oracle.budget.hasCopies(m -> true) ? Excuse.COPIES_UNREACHABLE : Excuse.LAST_COPY);
+        } else if (oracle.custody.leaderNeedsUnappliedCopy(
+                nodes.members.stream().filter(m -> reaches(m, working)).toList())) {
+            oracle.excuse(Excuse.COPY_NOT_APPLIED);
         } else if (nodes.members.stream().anyMatch(m -> m.leads() && m.hasSlowDisk() && !supplies(m, working))) {
             oracle.excuse(Excuse.LEADER_CANNOT_SEND);
         } else if (nodes.members.stream().anyMatch(m -> m.leads() && nodes.network.inboundBytesPerSecond[m.slot] > 0)) {
