@@ -85,7 +85,7 @@
     <!-- -Djgroups.version=5.5.7 works too; .ci/run tries it. It cannot be the default: its TCP rejects 5.4, which
          would prevent the rolling upgrade of clusters with their own stack. -->
     <jgroups.version>5.4.13</jgroups.version>
-    <jackson.version>2.23.0</jackson.version>
+    <jackson.version>2.23.1</jackson.version>
     <jackson-annotations.version>2.23</jackson-annotations.version>
     <jackson3.version>3.1.8</jackson3.version>
     <slf4j.version>2.0.20</slf4j.version>
@@ -93,7 +93,7 @@
     <h2.version>2.4.240</h2.version>
     <jspecify.version>1.0.1</jspecify.version>
     <picocli.version>4.7.7</picocli.version>
-    <logback.version>1.6.8</logback.version>
+    <logback.version>1.6.10</logback.version>
     <junit.version>6.1.3</junit.version>
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.3.0</awaitility.version>

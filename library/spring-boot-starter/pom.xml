@@ -324,7 +324,7 @@
         <spring-boot.version>${spring-boot4.version}</spring-boot.version>
         <spring.version>7.1.0</spring.version>
         <hibernate.version>7.4.15.Final</hibernate.version>
-        <logback.version>1.6.8</logback.version>
+        <logback.version>1.6.10</logback.version>
         <mariadb.version>3.5.11</mariadb.version>
         <mysql.version>26.10.0</mysql.version>
         <micrometer-tracing.version>1.8.0</micrometer-tracing.version>
