@@ -64,7 +64,7 @@ class ArchitectureTest {
 
     /** The public packages beside the API, and what they may use of {@code internal}. */
     private static final String ADAPTERS = """
-            codec   | base.codec
+            codec   | base.codec base.lifecycle
             http    | http model base
             jmx     | http.json model base
             testing | member node engine.replica.runtime model base

@@ -14,6 +14,7 @@ import com.fasterxml.jackson.databind.deser.BeanDeserializerModifier;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.ser.BeanSerializerModifier;
 import com.fasterxml.jackson.databind.ser.std.BeanSerializerBase;
+import io.raftqueue.internal.base.lifecycle.ApplicationLoader;
 import java.lang.annotation.Annotation;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Executable;
@@ -42,8 +43,8 @@ final class Jackson3Guard {
     }
 
     /** Returns a guarded copy of an application's mapper, or the mapper itself if there is no Jackson 3. */
-    static ObjectMapper guard(ObjectMapper mapper) {
-        boolean present = Stream.of(Thread.currentThread().getContextClassLoader(), JsonCodec.class.getClassLoader())
+    static ObjectMapper guard(ObjectMapper mapper, Class<?> origin) {
+        boolean present = Stream.of(ApplicationLoader.seeing(origin), JsonCodec.class.getClassLoader())
                 .filter(Objects::nonNull)
                 .anyMatch(loader -> loader.getResource("tools/jackson/core/JsonParser.class") != null);
         try {

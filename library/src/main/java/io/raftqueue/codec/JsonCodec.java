@@ -16,6 +16,7 @@ import com.fasterxml.jackson.databind.util.LRUMap;
 import com.fasterxml.jackson.databind.util.LookupCache;
 import io.raftqueue.internal.base.codec.ReadCorrections;
 import io.raftqueue.internal.base.codec.RoundTripCheck;
+import io.raftqueue.internal.base.lifecycle.ApplicationLoader;
 import java.io.IOException;
 import java.lang.ref.SoftReference;
 import java.lang.reflect.Type;
@@ -60,6 +61,9 @@ public final class JsonCodec<T> implements PayloadCodec<T> {
     /** As the application passed it, or null if the codec uses the default mapper. */
     private final @Nullable ObjectMapper customMapper;
 
+    /** The payload's class or its type reference, which leads to the application's class loader. */
+    private final Class<?> origin;
+
     private final JsonWriters writers;
     private final ObjectReader reader;
     private final Jackson2Mapper mapper;
@@ -68,7 +72,8 @@ public final class JsonCodec<T> implements PayloadCodec<T> {
     /** Cached, because each remembers what it has checked and reported. */
     private final Map<Type, PayloadCodec<?>> resultCodecs = new ConcurrentHashMap<>();
 
-    private JsonCodec(ObjectMapper mapper, Type payloadType, @Nullable ObjectMapper customMapper) {
+    private JsonCodec(ObjectMapper mapper, Type payloadType, Class<?> origin, @Nullable ObjectMapper customMapper) {
+        this.origin = origin;
         this.customMapper = customMapper;
         JavaType type = mapper.constructType(payloadType);
         ObjectReader corrected = customMapper == null ? mapper.reader() : ReadCorrections.readerOf(mapper);
@@ -82,7 +87,7 @@ public final class JsonCodec<T> implements PayloadCodec<T> {
 
     /** Returns a codec for a class, using the default mapper. Such codecs are cached, so repeating the call is cheap. */
     public static <T> JsonCodec<T> of(Class<T> type) {
-        return withDefaultMapper(type.getClassLoader(), type);
+        return withDefaultMapper(type, type, type);
     }
 
     /**
@@ -90,19 +95,19 @@ public final class JsonCodec<T> implements PayloadCodec<T> {
      * mapper.
      */
     public static <T> JsonCodec<T> of(TypeReference<T> type) {
-        return withDefaultMapper(type.getClass().getClassLoader(), type.getType());
+        return withDefaultMapper(type.getType(), type.getClass(), type.getClass());
     }
 
     /** Returns a codec for a class, using the given mapper, which must not be reconfigured afterwards. */
     public static <T> JsonCodec<T> of(Class<T> type, ObjectMapper mapper) {
-        return new JsonCodec<>(Jackson3Guard.guard(mapper), type, mapper);
+        return new JsonCodec<>(Jackson3Guard.guard(mapper, type), type, type, mapper);
     }
 
     /**
      * Returns a codec for a generic type, such as {@code new TypeReference<List<Order>>() {}}, using the given mapper.
      */
     public static <T> JsonCodec<T> of(TypeReference<T> type, ObjectMapper mapper) {
-        return new JsonCodec<>(Jackson3Guard.guard(mapper), type.getType(), mapper);
+        return new JsonCodec<>(Jackson3Guard.guard(mapper, type.getClass()), type.getType(), type.getClass(), mapper);
     }
 
     /**
@@ -112,22 +117,22 @@ public final class JsonCodec<T> implements PayloadCodec<T> {
      * @since 0.6.0
      */
     public <R> PayloadCodec<R> forResults(TypeReference<R> type) {
-        return forResults(type.getClass().getClassLoader(), type.getType());
+        return forResults(type.getClass(), type.getType());
     }
 
     @SuppressWarnings("unchecked") // the key is the result type
-    private <R> PayloadCodec<R> forResults(@Nullable ClassLoader loader, Type type) {
+    private <R> PayloadCodec<R> forResults(Class<?> reference, Type type) {
         if (customMapper == null) {
-            return withDefaultMapper(loader, type);
+            return withDefaultMapper(type, reference, origin);
         }
         PayloadCodec<?> codec = resultCodecs.get(type);
         if (codec == null) {
             codec = new JsonResultCodec<R>(
                     type,
-                    withDefaultMapper(loader, type),
-                    new JsonCodec<>(mapper.mapper(), type, customMapper),
+                    withDefaultMapper(type, reference, origin),
+                    new JsonCodec<>(mapper.mapper(), type, reference, customMapper),
                     customMapper,
-                    other -> forResults(loader, other));
+                    other -> forResults(reference, other));
             resultCodecs.put(type, codec);
         }
         return (PayloadCodec<R>) codec;
@@ -141,10 +146,15 @@ public final class JsonCodec<T> implements PayloadCodec<T> {
         return reader;
     }
 
+    /**
+     * @param reference the class that has named the type
+     * @param payload the origin of the queue's payloads, whose modules its results get too
+     */
     @SuppressWarnings("unchecked") // the key is the payload type
-    private static <T> JsonCodec<T> withDefaultMapper(@Nullable ClassLoader fallback, Type type) {
-        ClassLoader context = Thread.currentThread().getContextClassLoader();
-        ClassLoader loader = context != null ? context : fallback;
+    private static <T> JsonCodec<T> withDefaultMapper(Type type, Class<?> reference, Class<?> payload) {
+        Class<?> origin = type instanceof Class<?> raw ? raw : reference;
+        // A loader with another copy of Jackson has modules that cannot be registered.
+        ClassLoader loader = ApplicationLoader.seeing(origin, payload, ObjectMapper.class);
         SoftReference<Defaults> cached = DEFAULTS.get(loader);
         Defaults defaults = cached == null ? null : cached.get();
         if (defaults == null) {
@@ -153,7 +163,7 @@ public final class JsonCodec<T> implements PayloadCodec<T> {
         }
         JsonCodec<?> codec = defaults.codecs().get(type);
         if (codec == null) { // not computeIfAbsent: a module may ask for another codec meanwhile
-            codec = new JsonCodec<>(defaults.mapper(), type, null);
+            codec = new JsonCodec<>(defaults.mapper(), type, origin, null);
             defaults.codecs().put(type, codec);
         }
         return (JsonCodec<T>) codec;

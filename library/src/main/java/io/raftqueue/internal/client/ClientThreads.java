@@ -3,6 +3,7 @@ package io.raftqueue.internal.client;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.ClosedException;
 import io.raftqueue.OverloadedException;
+import io.raftqueue.internal.base.lifecycle.ApplicationLoader;
 import io.raftqueue.internal.base.lifecycle.DaemonThreads;
 import io.raftqueue.internal.base.lifecycle.Supervisor;
 import io.raftqueue.internal.model.backend.CallbackCarrier;
@@ -90,8 +91,7 @@ final class ClientThreads implements Executor, AutoCloseable {
         }
     }
 
-    private final @Nullable ClassLoader contextClassLoader =
-            Thread.currentThread().getContextClassLoader();
+    private final @Nullable ClassLoader contextClassLoader = ApplicationLoader.current();
     private final ExecutorService pool;
 
     /** The thread that is in {@link #close}. */

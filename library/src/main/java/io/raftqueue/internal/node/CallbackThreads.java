@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import io.raftqueue.internal.base.lifecycle.ApplicationLoader;
 import io.raftqueue.internal.base.lifecycle.Supervisor;
 import io.raftqueue.internal.model.backend.CallbackCarrier;
 import java.util.Queue;
@@ -49,7 +50,7 @@ final class CallbackThreads implements Executor {
             Supervisor supervisor) {
         this.extraThreadFactory = supervisor.threads(name + "-more");
         this.timer = timer;
-        this.contextClassLoader = Thread.currentThread().getContextClassLoader();
+        this.contextClassLoader = ApplicationLoader.current();
         this.supervisor = supervisor;
         this.workers = workers;
         this.pool = newPool();

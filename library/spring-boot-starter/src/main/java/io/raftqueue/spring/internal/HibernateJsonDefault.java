@@ -1,6 +1,7 @@
 package io.raftqueue.spring.internal;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.raftqueue.internal.base.lifecycle.ApplicationLoader;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import org.hibernate.boot.registry.StandardServiceRegistryBuilder;
@@ -33,9 +34,10 @@ public final class HibernateJsonDefault implements ServiceContributor {
         if (registry.getSettings().containsKey(SETTING) || NativeDetector.inNativeImage()) {
             return;
         }
-        boolean hasJsonB = new ClassPathResource(JSON_B_PROVIDER).exists();
+        ClassLoader application = ApplicationLoader.current();
+        boolean hasJsonB = new ClassPathResource(JSON_B_PROVIDER, application).exists();
         // The library brings no module of Jackson 2, so with one, Jackson 2 is the application's or Spring Boot's.
-        boolean keepsJackson2 = !ObjectMapper.findModules().isEmpty();
+        boolean keepsJackson2 = !ObjectMapper.findModules(application).isEmpty();
         FormatMapper jackson3 = defaultMapper("getJsonJackson3FormatMapperOrNull");
         if (hasJsonB && (keepsJackson2 || jackson3 != null)) {
             // Nothing tells whether this Jackson came with the starter, or which of the two has written the rows.

@@ -27,14 +27,14 @@ public final class DaemonThreads {
         }
     }
 
-    /** Returns an unstarted thread with the caller's context class loader. */
+    /** Returns an unstarted thread with the caller's {@link ApplicationLoader} as its context class loader. */
     public static Thread create(String name, Runnable task) {
-        return new Daemon(name, Thread.currentThread().getContextClassLoader(), task);
+        return new Daemon(name, ApplicationLoader.current(), task);
     }
 
-    /** Returns a factory whose threads have the context class loader of this caller, whoever makes a pool grow later. */
+    /** Returns a factory whose threads have the {@link ApplicationLoader} of this caller, whoever makes a pool grow later. */
     public static ThreadFactory named(String name) {
-        ClassLoader loader = Thread.currentThread().getContextClassLoader();
+        ClassLoader loader = ApplicationLoader.current();
         return task -> new Daemon(name, loader, task);
     }
 
@@ -52,7 +52,7 @@ public final class DaemonThreads {
 
     /** Like {@link #named}, for a fork-join pool. */
     public static ForkJoinPool.ForkJoinWorkerThreadFactory forkJoin(String name) {
-        ClassLoader loader = Thread.currentThread().getContextClassLoader();
+        ClassLoader loader = ApplicationLoader.current();
         return pool -> {
             var worker = withoutInheritance(() -> ForkJoinPool.defaultForkJoinWorkerThreadFactory.newThread(pool));
             worker.setName(name + "-" + worker.getPoolIndex());

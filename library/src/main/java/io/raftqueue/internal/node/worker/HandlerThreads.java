@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node.worker;
 
+import io.raftqueue.internal.base.lifecycle.ApplicationLoader;
 import io.raftqueue.internal.base.lifecycle.DaemonThreads;
 import io.raftqueue.internal.base.lifecycle.Supervisor;
 import java.util.concurrent.RejectedExecutionException;
@@ -27,8 +28,7 @@ final class HandlerThreads implements AutoCloseable {
     private static final @Nullable ThreadFactory VIRTUAL_THREADS = DaemonThreads.virtual();
 
     /** The application's context class loader, so that handlers load classes as on the application's own threads. */
-    private final @Nullable ClassLoader contextClassLoader =
-            Thread.currentThread().getContextClassLoader();
+    private final @Nullable ClassLoader contextClassLoader = ApplicationLoader.current();
 
     private final Supervisor supervisor;
     private final ThreadPoolExecutor pool;
