@@ -18,9 +18,6 @@ public final class ClientResponse extends InputStream {
     private static final int MAX_BUFFERED_BYTES = 1 << 30;
     private static final int INITIAL_BUFFER_BYTES = 8 << 10;
 
-    /** Bounds each read, because the JDK uses a native buffer of that size, which each thread retains. */
-    private static final int MAX_READ_BYTES = 128 << 10;
-
     /** Fewer bytes do not count as progress, so that a dripping body times out. */
     private static final int MIN_PROGRESS_BYTES = 1 << 10;
 
@@ -117,7 +114,7 @@ public final class ClientResponse extends InputStream {
             throw new IOException("the response is closed");
         }
         try {
-            return body.read(bytes, offset, Math.min(length, MAX_READ_BYTES));
+            return body.read(bytes, offset, length);
         } catch (IOException e) {
             throw connection.translate(e);
         }

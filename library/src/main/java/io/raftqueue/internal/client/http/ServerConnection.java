@@ -35,12 +35,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class ServerConnection {
     private static final int CONNECT_MILLIS = 2_000;
-    private static final int BUFFER_BYTES = 16 << 10;
+    private static final int BUFFER_BYTES = PlainStreams.SMALL_BYTES;
 
     /** The type of a DNS name among the subject alternative names. */
     private static final Integer DNS_NAME = 2;
 
-    /** Bounds each write, because the JDK copies it into a native buffer that each thread retains. */
+    /** Each write of this size counts as progress of an upload. */
     private static final int CHUNK_BYTES = 128 << 10;
 
     private final ServerAddress server;
@@ -107,8 +107,9 @@ final class ServerConnection {
         } else if (proxy != null) {
             prefix = "http://" + authority + prefix;
         }
-        in = new ReadBuffer(socket.getInputStream());
-        out = new BufferedOutputStream(socket.getOutputStream(), BUFFER_BYTES);
+        in = new ReadBuffer(tls == null ? PlainStreams.input(channel) : socket.getInputStream());
+        out = new BufferedOutputStream(
+                tls == null ? PlainStreams.output(channel) : socket.getOutputStream(), BUFFER_BYTES);
     }
 
     @SuppressWarnings("InputStreamSlowMultibyteRead") // its superclass has one

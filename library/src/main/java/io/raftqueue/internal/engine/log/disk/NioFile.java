@@ -1,6 +1,7 @@
 package io.raftqueue.internal.engine.log.disk;
 
 import io.raftqueue.internal.base.platform.PortableFiles;
+import io.raftqueue.internal.base.platform.TransferBuffers;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -22,11 +23,8 @@ import org.jspecify.annotations.Nullable;
  * so an interrupted reader must not use the one for writing.
  */
 final class NioFile implements DiskFile {
-    /**
-     * The maximum size of one read or write. The JDK copies heap buffers through a direct buffer, and keeps one for
-     * each thread with the largest size ever used.
-     */
-    private static final int MAX_IO_BYTES = 256 << 10;
+    /** Any thread of the application may read. The small size is that of a read of one small message. */
+    private static final TransferBuffers BUFFERS = new TransferBuffers(256 << 10, 8 << 10);
 
     private final Path path;
     private final FilesInUse inUse;
@@ -91,24 +89,17 @@ final class NioFile implements DiskFile {
 
     @Override
     public int write(ByteBuffer source, long position) throws IOException {
-        int limit = source.limit();
         try {
-            return writing().write(limitChunk(source), position);
+            FileChannel channel = writing();
+            return BUFFERS.write(source, part -> channel.write(part, position));
         } catch (IOException e) {
             throw DiskErrors.translateWriteError(path, e);
-        } finally {
-            source.limit(limit);
         }
     }
 
     @Override
     public int read(ByteBuffer target, long position) throws IOException {
-        int limit = target.limit();
-        try {
-            return withReadChannel(channel -> channel.read(limitChunk(target), position));
-        } finally {
-            target.limit(limit);
-        }
+        return withReadChannel(channel -> BUFFERS.read(target, part -> channel.read(part, position)));
     }
 
     @Override
@@ -139,12 +130,6 @@ final class NioFile implements DiskFile {
                 Thread.currentThread().interrupt();
             }
         }
-    }
-
-    /** Limits a heap buffer to {@link #MAX_IO_BYTES} bytes. Callers loop until they are done. */
-    private static ByteBuffer limitChunk(ByteBuffer buffer) {
-        boolean large = !buffer.isDirect() && buffer.remaining() > MAX_IO_BYTES;
-        return large ? buffer.limit(buffer.position() + MAX_IO_BYTES) : buffer;
     }
 
     private synchronized void reopen(FileChannel broken) throws IOException {
