@@ -19,11 +19,13 @@ import java.lang.ref.WeakReference;
 import java.lang.reflect.Field;
 import java.util.AbstractList;
 import java.util.ArrayList;
+import java.util.Currency;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -84,6 +86,58 @@ class ApplicationPayloadsTest {
         var plan = new Plan();
         plan.getLimits().put("weekly", new Limit());
         assertThat(roundTrip(Plan.class, plan).getLimits()).hasSize(2);
+    }
+
+    record Price(Currency currency) {}
+
+    /** A currency and a class have a value, but no {@code equals} or {@code hashCode} of their own. */
+    static class Merchant {
+        private final Set<Currency> currencies = new HashSet<>(Set.of(Currency.getInstance("EUR")));
+        private final List<Price> list = new ArrayList<>(List.of(new Price(Currency.getInstance("EUR"))));
+        private final Set<Class<?>> classes = new HashSet<>(Set.of(String.class));
+
+        public Set<Currency> getAccepted() {
+            return currencies;
+        }
+
+        public List<Price> getPrices() {
+            return list;
+        }
+
+        public Set<Class<?>> getTypes() {
+            return classes;
+        }
+    }
+
+    @Test
+    void anElementIsNotMistakenForACopyOfTheInitialOne() throws Exception {
+        var merchant = new Merchant();
+        merchant.getAccepted().add(Currency.getInstance("USD"));
+        merchant.getPrices().set(0, new Price(Currency.getInstance("USD")));
+        merchant.getTypes().add(Long.class);
+        Merchant received = roundTrip(Merchant.class, merchant);
+        assertThat(received.getAccepted()).isEqualTo(merchant.getAccepted());
+        assertThat(received.getPrices()).containsAll(merchant.getPrices());
+        assertThat(received.getTypes()).isEqualTo(merchant.getTypes());
+    }
+
+    static class Invoice {
+        Currency currency = Currency.getInstance("EUR");
+        final ReentrantLock lock = new ReentrantLock();
+        public int cents;
+    }
+
+    @Test
+    void aLostCurrencyIsReportedButNotAHeldLock() throws Exception {
+        var invoice = new Invoice();
+        invoice.currency = Currency.getInstance("USD");
+        invoice.lock.lock();
+        try {
+            roundTrip(Invoice.class, invoice);
+        } finally {
+            invoice.lock.unlock();
+        }
+        assertThat(warnings()).singleElement().asString().contains(": currency changes.");
     }
 
     static class Customer {

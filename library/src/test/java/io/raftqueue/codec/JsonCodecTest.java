@@ -243,6 +243,29 @@ class JsonCodecTest {
                 .isEqualTo(20);
     }
 
+    record Document(Object content) {
+        static final AtomicInteger CREATED = new AtomicInteger();
+
+        Document {
+            CREATED.incrementAndGet();
+        }
+    }
+
+    /** The codec decodes a payload of each new shape, and keeps that shape for ever. */
+    @Test
+    void anotherNestingOfContainersIsNoNewShape() throws Exception {
+        JsonCodec<Document> codec = JsonCodec.of(Document.class, new ObjectMapper());
+        int documents = 1 << 10;
+        for (int nesting = 0; nesting < documents; nesting++) {
+            Object content = "leaf";
+            for (int bit = 1; bit < documents; bit <<= 1) {
+                content = (nesting & bit) == 0 ? List.of(content) : Map.of("a", content);
+            }
+            json(codec, new Document(content));
+        }
+        assertThat(Document.CREATED.get() - documents).isLessThan(20);
+    }
+
     @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
     interface Plugin {}
 

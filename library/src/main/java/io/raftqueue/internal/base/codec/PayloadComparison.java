@@ -11,7 +11,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -165,10 +164,12 @@ final class PayloadComparison {
             return false;
         } else if (sent instanceof Pattern pattern && received instanceof Pattern copy) {
             return pattern.pattern().equals(copy.pattern()) && pattern.flags() == copy.flags();
-        } else if (sent instanceof Number || sent instanceof CharSequence || sent instanceof AtomicBoolean) {
-            return sent.toString().equals(received.toString());
+        } else if (sent instanceof Enum || sent.hashCode() != System.identityHashCode(sent)) {
+            return false;
         }
-        // An object that has only its identity, such as a lock, has no value to lose.
-        return !(sent instanceof Enum) && sent.hashCode() == System.identityHashCode(sent);
+        // Without equals, the text shows the value, as of a currency. A lock shows its identity, and has no value to
+        // lose.
+        String text = sent.toString();
+        return text.contains("@" + Integer.toHexString(sent.hashCode())) || text.equals(received.toString());
     }
 }

@@ -44,7 +44,7 @@ final class PayloadShapes {
         boolean foundNew;
     }
 
-    /** A field, the elements of a container, or the payload itself. */
+    /** A field, the elements of its containers at any depth, or the payload and its elements. */
     private final class Position {
         private final @Nullable Field field;
         private final boolean hasOneClass;
@@ -75,7 +75,8 @@ final class PayloadShapes {
             if (shape == null || shape.type != value.getClass()) {
                 shape = shapes.get(value.getClass());
                 if (shape == null) {
-                    shape = new Shape(value);
+                    // Nested containers share one position, or free-form documents would add ever more.
+                    shape = new Shape(value, field == null ? this : new Position(null));
                     shapes.put(value.getClass(), shape);
                     walk.foundNew = true;
                 }
@@ -110,11 +111,12 @@ final class PayloadShapes {
         final boolean isContainer;
         final boolean isHashed;
         final Position[] members;
-        final Position elements = new Position(null);
+        final Position elements;
         final int first;
         volatile boolean varied;
 
-        Shape(Object value) {
+        Shape(Object value, Position elements) {
+            this.elements = elements;
             type = value.getClass();
             // Another library's collection may load its elements from a database, so only its fields are read.
             Collection<?> content =
