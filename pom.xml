@@ -326,6 +326,7 @@
           <configuration>
             <doclint>all,-missing</doclint>
             <failOnWarnings>true</failOnWarnings>
+            <excludePackageNames>*.internal:*.internal.*</excludePackageNames>
             <quiet>true</quiet>
             <notimestamp>true</notimestamp>
             <!-- With an automatic module name the plugin would look for sources in a module we do not have. -->

@@ -1,6 +1,5 @@
 package io.raftqueue.jmx;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
 import io.raftqueue.internal.base.lifecycle.DaemonThreads;
@@ -49,23 +48,18 @@ public final class NodeBeans implements AutoCloseable {
     /** Whether a sync of the beans with the queues is scheduled. */
     private final AtomicBoolean syncScheduled = new AtomicBoolean();
 
-    @GuardedBy("this")
+    // The fields below are guarded by this. With the annotation, javac would warn every user of this public class.
     private final Map<String, Registration> queues = new HashMap<>();
 
-    @GuardedBy("this")
     private final List<ObjectName> protocols = new ArrayList<>();
 
-    @GuardedBy("this")
     private @Nullable ObjectName name;
 
-    @GuardedBy("this")
     private Runnable stopWatching = () -> {};
 
     /** The version of the queues at the last sync. */
-    @GuardedBy("this")
     private long version;
 
-    @GuardedBy("this")
     private boolean closed;
 
     /** A registered queue bean and its name. */
@@ -100,7 +94,6 @@ public final class NodeBeans implements AutoCloseable {
         var unused = scheduler.scheduleWithFixedDelay(this::syncQueues, 1, 1, TimeUnit.SECONDS);
     }
 
-    @GuardedBy("this")
     private void registerProtocols(ObjectName nodeName) {
         for (var protocol : node.protocolBeans().entrySet()) {
             ObjectName registered = registry.register(
@@ -134,7 +127,6 @@ public final class NodeBeans implements AutoCloseable {
         }
     }
 
-    @GuardedBy("this")
     private void apply(QueueChanges changes, ObjectName nodeName) {
         for (String queue : changes.deletedOf(queues.keySet())) {
             registry.unregister(Objects.requireNonNull(queues.remove(queue)).name());
@@ -151,7 +143,6 @@ public final class NodeBeans implements AutoCloseable {
         version = changes.version();
     }
 
-    @GuardedBy("this")
     private void registerQueue(String queue, String beanName) {
         var sender = new NotificationSender(queue, QUEUE_FULL);
         var bean = new QueueBean(node, health, queue);

@@ -1,6 +1,5 @@
 package io.raftqueue.testing;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.Delivery;
 import io.raftqueue.ErrorCause;
 import io.raftqueue.ErrorCode;
@@ -48,25 +47,20 @@ public final class TestDelivery<T> implements Delivery<T> {
     private final Message<T> message;
     private final int deliveryCount;
 
-    @GuardedBy("this")
+    // The mutable fields are guarded by this. With the annotation, javac would warn every user of this public class.
     private @Nullable Settlement settlement;
 
-    @GuardedBy("this")
     private List<Sent> sent = List.of();
 
-    @GuardedBy("this")
     private Duration lease = Duration.ofSeconds(30);
 
-    @GuardedBy("this")
     private @Nullable Object result;
 
     private final @Nullable Object checkpoint;
 
-    @GuardedBy("this")
     private final List<Object> progress = new ArrayList<>();
 
     /** The number of progress values after which the message is cancelled. */
-    @GuardedBy("this")
     private int cancelledAfter = Integer.MAX_VALUE;
 
     private TestDelivery(Message<T> message, int deliveryCount, @Nullable Object checkpoint) {
