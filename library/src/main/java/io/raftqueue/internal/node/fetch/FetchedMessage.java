@@ -1,6 +1,7 @@
 package io.raftqueue.internal.node.fetch;
 
 import io.raftqueue.OutcomeUnknownException;
+import io.raftqueue.RaftQueueException;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.internal.model.backend.BodyUnavailableException;
 import io.raftqueue.internal.model.backend.HeaderSizes;
@@ -205,11 +206,13 @@ public record FetchedMessage(
     /** Returns the body, or throws if it could not be read. */
     public MessageBody readBody() {
         if (body == null) {
+            Throwable failure = Objects.requireNonNull(unreadable);
+            // Our own exceptions advise a retry of the read, but repeating this call would fetch the next message.
+            Throwable reason = failure instanceof RaftQueueException ? failure.getCause() : failure;
             throw new OutcomeUnknownException(
                     "message " + id + " was " + (lease == null ? "removed from" : "leased from") + " queue " + queue
-                            + ", and cannot be read any more: "
-                            + Objects.requireNonNull(unreadable).getMessage(),
-                    unreadable);
+                            + ", and cannot be read any more" + (reason == null ? "" : ": " + reason.getMessage()),
+                    failure);
         }
         return body;
     }
