@@ -293,6 +293,7 @@ public interface RaftQueue<T> extends AutoCloseable {
     /**
      * Removes and returns the head, or returns null if the queue is empty cluster-wide. Delivery is at-most-once: if
      * the response is lost, the message may be lost with it. Prefer {@link #subscribe(int, Handler)} unless that is acceptable.
+     * The message is also lost if the node cannot read it after removing it; the call then throws {@link OutcomeUnknownException}.
      */
     @Nullable
     T poll();
@@ -305,14 +306,17 @@ public interface RaftQueue<T> extends AutoCloseable {
     @Nullable
     T poll(Duration wait) throws InterruptedException;
 
-    /** Like {@link #poll(Duration)}, but waits indefinitely, even while there is no leader. For work that must not be lost, prefer {@link #subscribe(int, Handler)}. */
+    /**
+     * Like {@link #poll(Duration)}, but waits indefinitely, even while there is no leader. A lost response or a read error
+     * after the removal loses the message. For work that must not be lost, prefer {@link #subscribe(int, Handler)}.
+     */
     T take() throws InterruptedException;
 
     /**
      * Atomically removes up to {@code max} messages from the head, and returns them with their ids and headers. Waits
      * up to {@code wait} for the first. A call returns at most 1,000 messages and 4 MiB, unless the first message is
      * larger. It may return fewer than are available: requeued messages are not mixed with new ones in a batch, and a
-     * node limits the heap that their headers could take.
+     * node limits the heap that their headers could take. A read error after the removal can lose the whole batch.
      *
      * @return the messages in queue order; empty if none arrived in time
      */

@@ -21,7 +21,8 @@ import java.util.List;
  * <p>Its queues have all the guarantees of {@link RaftQueue}. Requests carry sequence numbers and the cluster
  * deduplicates them, so the client retries when a response is lost, and fails over to another node when one stops
  * responding. Calls of one thread, and sends to one queue, are applied in call order; other calls do not wait for
- * each other. A client stays with the cluster that first served it, unless all its servers have been replaced.
+ * each other. However, a {@code poll} can overtake a {@code sendAsync} of its thread, so wait for the send if the poll must
+ * find its message. A client stays with the cluster that first served it, unless all its servers have been replaced.
  * {@link RaftQueue#node()} provides status and stats;
  * operations that need a member, such as {@link RaftNode#join}, throw {@link UnsupportedOperationException}.
  *
