@@ -24,40 +24,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link BlockingQueue} view of a replicated queue.
- *
- * <table>
- * <caption>Supported operations</caption>
- * <tr><th>Method</th><th>Behaviour</th></tr>
- * <tr><td>{@code add}, {@code offer}</td><td>send a message; if the queue is full, {@code add} throws
- * {@link IllegalStateException} and {@code offer} returns false</td></tr>
- * <tr><td>{@code put}, {@code offer(e, time)}</td><td>wait while the queue is full or no leader is known, then send; an
- * interrupt stops the wait, but not a send in flight</td></tr>
- * <tr><td>{@code addAll}</td><td>sends one atomic batch; throws {@link IllegalStateException} if the queue is
- * full</td></tr>
- * <tr><td>{@code poll}, {@code poll(time)}, {@code take}, {@code remove()}</td><td>remove the head (at-most-once
- * delivery)</td></tr>
- * <tr><td>{@code peek}, {@code element}</td><td>return the head without removing it</td></tr>
- * <tr><td>{@code drainTo}</td><td>removes the messages present at the time of the call, in batches; messages that the
- * collection rejects are returned to the queue</td></tr>
- * <tr><td>{@code size}, {@code isEmpty}</td><td>count the messages that {@code poll} could remove (a linearizable
- * read), up to {@code Integer.MAX_VALUE}. Leased messages, messages blocked by their group and those of a paused queue
- * are not counted</td></tr>
- * <tr><td>{@code remainingCapacity}</td><td>based on this member's stats; {@code Integer.MAX_VALUE} if there is no
- * limit</td></tr>
- * <tr><td>{@code clear}</td><td>atomically removes all waiting messages</td></tr>
- * <tr><td>{@code iterator}, {@code stream}, {@code forEach}, {@code contains}, {@code containsAll},
- * {@code toArray}</td><td>weakly consistent: read the messages that were waiting at the start and have not been removed
- * since; slow on a long queue</td></tr>
- * <tr><td>{@code remove(Object)}, {@code removeAll}, {@code retainAll}, {@code removeIf},
- * {@code iterator().remove}</td><td>throw {@link UnsupportedOperationException}: messages can be removed only from the
- * head</td></tr>
- * <tr><td>{@code equals}, {@code hashCode}</td><td>identity</td></tr>
- * <tr><td>{@code toString}</td><td>names the queue without reading it</td></tr>
- * </table>
- *
- * <p>In addition to the JDK's exceptions, every method that contacts the cluster may throw a
- * {@link io.raftqueue.RaftQueueException}.
+ * A {@link BlockingQueue} view of a replicated queue. {@link RaftQueue#asBlockingQueue} lists the supported operations.
  *
  * @param <T> the payload type
  */
