@@ -93,6 +93,11 @@ class NamesTest {
                 CLASSES,
                 List.of(
                         Page.of("library/docs/design.md"),
+                        Page.of("library/docs/design-replication.md"),
+                        Page.of("library/docs/design-storage.md"),
+                        Page.of("library/docs/design-repair.md"),
+                        Page.of("library/docs/design-membership.md"),
+                        Page.of("library/docs/design-capacity.md"),
                         Page.of(".github/CODE-MAP.md"),
                         Page.of("library/docs/benchmarks.md"),
                         Page.of("library/docs/jgroups-raft.md")));

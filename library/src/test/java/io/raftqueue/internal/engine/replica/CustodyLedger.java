@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Knows which member has which body on its disk, and checks that each keeps what it has stored. Even a damaged file must stay
  * until its bodies are elsewhere, so nothing but a wiped disk or the leader's permission explains a loss, the latter
- * under the conditions of "Making room for a snapshot" and "Rejoining after damage" in design.md.
+ * under the conditions of "Making room for a snapshot" in design-storage.md and "Rejoining after damage" in
+ * design-repair.md.
  */
 final class CustodyLedger {
     /** A leader without a majority steps down after 2 s, also on a clock that is 10 % fast. */

@@ -6,15 +6,15 @@ package io.raftqueue.internal.engine.replica;
  */
 enum Excuse {
     MAJORITY_LOST("library/docs/guarantees.md", "The cluster is available while a majority of its voters is up"),
-    PENDING_CHANGE("library/docs/design.md", "A voter that failed a moment ago still looks live."),
+    PENDING_CHANGE("library/docs/design-membership.md", "A voter that failed a moment ago still looks live."),
     LAST_COPY(
             "server-launcher/docs/disaster-recovery.md",
             "It is a single node, or every member has lost the same messages"),
     COPIES_UNREACHABLE("server-launcher/docs/disaster-recovery.md", "The members that have the messages are down"),
-    DAMAGE_WITHOUT_A_LEADER("library/docs/design.md", "Without a leader the start fails."),
+    DAMAGE_WITHOUT_A_LEADER("library/docs/design-repair.md", "Without a leader the start fails."),
     LEADER_CANNOT_SEND("library/docs/guarantees.md", "A leader whose disk hangs stays the leader"),
     SLOW_LEADER("library/docs/guarantees.md", "leadership does not move while its heartbeats arrive"),
-    TAKE_FINDS_DAMAGE("library/docs/design.md", "a take that finds it loses those messages"),
+    TAKE_FINDS_DAMAGE("library/docs/design-repair.md", "a take that finds it loses those messages"),
     UNKNOWN_RELEASE("server-launcher/docs/upgrades.md", "may be refused until that member is started or removed"),
     RESERVE_USED_UP(
             "server-launcher/docs/deployment.md",
@@ -22,7 +22,7 @@ enum Excuse {
     NO_SPACE_FOR_SEND(
             "server-launcher/docs/deployment.md", "A large send that was accepted before that never uses the reserve"),
     NO_SPACE_FOR_REPAIR("server-launcher/docs/disaster-recovery.md", "The node has no space for the repaired messages"),
-    NO_SPACE_FOR_SNAPSHOT("library/docs/design.md", "Otherwise its readiness names the space that it needs.");
+    NO_SPACE_FOR_SNAPSHOT("library/docs/design-storage.md", "Otherwise its readiness names the space that it needs.");
 
     /** The page, from the root of the repository. */
     final String page;
