@@ -22,7 +22,10 @@ final class NodeDelivery {
         this.random = random;
     }
 
-    /** A join believes the newest response from an address, which design-membership.md states as a limit. Other messages may be this late. */
+    /**
+     * A join believes the newest response from an address, which design-membership.md states as a limit. Other messages
+     * may be this late.
+     */
     private boolean introducesLostDirectory(DelayedMessage old) {
         return old.message().message() instanceof PeerMessage.HelloResponse
                 && !old.message().sender().equals(nodes.members.get(old.from()).incarnation());
