@@ -351,7 +351,9 @@ final class CustodyLedger {
             if (m.leads() && m != nodes.servingLeader() && view(m).hasDamage()) {
                 BitSet lacking = (BitSet) live.markers().clone();
                 lacking.andNot(view(m).clean());
-                return m.compared < nodes.committed.size()
+                boolean needsOnlyApplied =
+                        !lacking.isEmpty() && lacking.stream().allMatch(i -> live.lastIndex(i) <= m.compared);
+                return (m.compared < nodes.committed.size() && !needsOnlyApplied)
                         || lacking.intersects(withoutCleanCopy(suppliers, supplier -> supplier.compared));
             }
         }
