@@ -8,11 +8,13 @@ import io.raftqueue.JoinOutcome;
 import io.raftqueue.MembershipException;
 import io.raftqueue.internal.engine.net.PeerMessage.Admin;
 import io.raftqueue.internal.engine.net.PeerMessage.BodyResponse;
+import io.raftqueue.internal.engine.net.PeerMessage.Damaged;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.MessageBody;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -116,6 +118,24 @@ class RemovalBesideDamageScenariosTest {
         scenario.within(6, removal::isDone);
         assertThat(removal).isCompletedExceptionally();
         assertThat(failureOf(removal)).hasMessageContaining("only intact copy");
+    }
+
+    /** The first messages after an outage are the likeliest to be lost. */
+    @Test
+    void aDamagedVoterThatReturnsIsNotTakenForRepairedAfterOneLostNotice() {
+        start(3);
+        SimulatedMember returning = scenario.followers().get(1);
+        damage(leader, returning);
+        scenario.nodes.isolate(returning);
+        scenario.advance(4);
+
+        var lost = new AtomicBoolean();
+        scenario.network = (to, message) -> !(message instanceof BodyResponse)
+                && !(to == leader && message instanceof Damaged && lost.compareAndSet(false, true));
+        scenario.nodes.network.heal();
+
+        assertRefused(follower);
+        assertThat(lost).isTrue();
     }
 
     @AfterEach
