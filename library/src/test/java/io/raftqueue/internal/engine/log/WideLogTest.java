@@ -294,6 +294,10 @@ class WideLogTest {
                 .snapshot()
                 .reclaim()
                 .restarted();
+        return damageBodies(node, peers, numbers);
+    }
+
+    private static Node damageBodies(Node node, boolean peers, long... numbers) {
         assertThat(node.names(".offsets")).contains("log-000000000001.offsets");
         String name = "log-000000000001.seg";
         for (long number : numbers) {
@@ -333,6 +337,27 @@ class WideLogTest {
         assertThat(node.log.damage().isFirstReadable(new MessageRange(6, 1, 1))).isTrue();
         assertThat(node.log.damage().isFirstReadable(new MessageRange(6, 2, 1))).isFalse();
         node.check(6, 1, 5);
+    }
+
+    /** Takes wait for the survey, which must not read up to the damaged body again for each one before it. */
+    @Test
+    @Tag("deterministic")
+    void aSurveyReadsADamagedFileAboutOnce() {
+        int segmentBytes = 256 << 10;
+        Node node = new Node(new SimulatedDisk(), OPTIONS.withSegmentBytes(segmentBytes), 10)
+                .send(100, 30, 100, 0)
+                .snapshot()
+                .reclaim()
+                .restarted();
+        long[] inEachQueue = LongStream.range(2_400, 2_410).toArray();
+        damageBodies(node, true, inEachQueue);
+        long before = node.disk.bytesRead();
+
+        var survey = new DamageSurvey(node.log);
+        while (!survey.step()) {}
+
+        assertThat(node.log.damage().status().queues()).hasSize(10);
+        assertThat(node.disk.bytesRead() - before).isLessThan(20L * segmentBytes);
     }
 
     @Test
