@@ -26,6 +26,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -138,6 +140,39 @@ class ApplicationPayloadsTest {
             invoice.lock.unlock();
         }
         assertThat(warnings()).singleElement().asString().contains(": currency changes.");
+    }
+
+    /** The text of a matcher shows its last use, which is not a value of the payload. */
+    static class Line {
+        private final Matcher digits = Pattern.compile("\\d+").matcher("");
+        public String article = "";
+
+        static Line of(String article) {
+            var line = new Line();
+            line.article = line.digits.reset(article).matches() ? article : "unknown";
+            return line;
+        }
+    }
+
+    static class Basket {
+        public List<String> articles = new ArrayList<>();
+
+        public List<Line> getLines() {
+            return articles.stream().map(Line::of).toList();
+        }
+    }
+
+    @Test
+    void theStateOfAHelperIsNotReported() throws Exception {
+        assertThat(roundTrip(Line.class, Line.of("17")).article).isEqualTo("17");
+        assertThat(warnings()).isEmpty();
+    }
+
+    @Test
+    void derivedElementsWithAHelperAreRead() throws Exception {
+        var basket = new Basket();
+        basket.articles.add("17");
+        assertThat(roundTrip(Basket.class, basket).articles).containsExactly("17");
     }
 
     static class Customer {
