@@ -13,12 +13,14 @@ public final class MemberDamage {
     /** Allows for two lost messages. */
     private static final long REPEAT_NANOS = 3 * MemberReports.INTERVAL_NANOS;
 
+    /** @param unconfirmedNanos for how long the member has reported without a notice of its damage */
+    private record Damage(long heardAt, long unconfirmedNanos) {}
+
     private final UUID self;
     private final Consensus consensus;
     private final FormatLevels levels;
     private final MemberLevels currentLevels;
-    /** When each damaged member last said so. */
-    private final Map<UUID, Long> damagedAt = Peers.mostRecent();
+    private final Map<UUID, Damage> damaged = Peers.mostRecent();
 
     MemberDamage(UUID self, Consensus consensus, FormatLevels levels, MemberLevels currentLevels) {
         this.self = self;
@@ -28,20 +30,24 @@ public final class MemberDamage {
     }
 
     void onDamaged(UUID member, long now) {
-        damagedAt.put(member, now);
+        damaged.put(member, new Damage(now, 0));
     }
 
     /**
      * Handles a member's periodic report, which a damaged member sends together with a notice of its damage. The member counts as
-     * repaired once reports arrive without those notices, so one that is down still counts as damaged.
+     * repaired once reports arrive without those notices, so one that is down still counts as damaged. A report counts for at most
+     * one interval, because an outage before it says nothing about a repair.
      */
     void onReport(UUID member, long now) {
-        damagedAt.computeIfPresent(member, (same, at) -> now - at >= REPEAT_NANOS ? null : at);
+        damaged.computeIfPresent(member, (same, before) -> {
+            long nanos = before.unconfirmedNanos() + Math.min(now - before.heardAt(), MemberReports.INTERVAL_NANOS);
+            return nanos >= REPEAT_NANOS ? null : new Damage(now, nanos);
+        });
     }
 
     /** Whether another member has said that it lacks bodies, and is not known to be repaired. */
     boolean isDamaged(UUID member) {
-        return damagedAt.containsKey(member);
+        return damaged.containsKey(member);
     }
 
     /** Whether a voter other than this node and the given member lacks bodies. */
