@@ -227,8 +227,9 @@ final class BodyOffsets {
             });
             return wanted.isEmpty() ? null : read(file, size, wanted, window);
         } catch (IOException unusable) {
-            if (file.damaged) { // the fault may be in a following body
-                return window > 0 ? bodies(file, uid, id, 0) : null;
+            if (file.damaged) {
+                // The fault may be in a following body. Returning only the first would repeat this read for each one.
+                return window > 0 && bodies(file, uid, id, 0) != null ? bodies(file, uid, id, window / 2) : null;
             }
             file.offsetsBytes = 0; // the caller reads the record instead, which reports an error of the sealed file
             return null;

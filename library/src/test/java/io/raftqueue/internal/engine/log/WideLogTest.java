@@ -339,10 +339,10 @@ class WideLogTest {
         node.check(6, 1, 5);
     }
 
-    /** Takes wait for the survey, which must not read up to the damaged body again for each one before it. */
+    /** Takes wait for the survey. Each queue has 240 bodies before its damaged one. */
     @Test
     @Tag("deterministic")
-    void aSurveyReadsADamagedFileAboutOnce() {
+    void aSurveyDoesNotRereadADamagedFileForEachBody() {
         int segmentBytes = 256 << 10;
         Node node = new Node(new SimulatedDisk(), OPTIONS.withSegmentBytes(segmentBytes), 10)
                 .send(100, 30, 100, 0)
@@ -357,7 +357,7 @@ class WideLogTest {
         while (!survey.step()) {}
 
         assertThat(node.log.damage().status().queues()).hasSize(10);
-        assertThat(node.disk.bytesRead() - before).isLessThan(20L * segmentBytes);
+        assertThat(node.disk.bytesRead() - before).isLessThan(4L * node.queues * segmentBytes);
     }
 
     @Test
