@@ -4,6 +4,7 @@ import java.lang.reflect.Field;
 import java.net.URL;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.Currency;
 import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.Iterator;
@@ -11,6 +12,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -164,12 +166,14 @@ final class PayloadComparison {
             return false;
         } else if (sent instanceof Pattern pattern && received instanceof Pattern copy) {
             return pattern.pattern().equals(copy.pattern()) && pattern.flags() == copy.flags();
-        } else if (sent instanceof Enum || sent.hashCode() != System.identityHashCode(sent)) {
-            return false;
+        } else if (sent instanceof Number
+                || sent instanceof CharSequence
+                || sent instanceof AtomicBoolean
+                || sent instanceof Currency
+                || sent instanceof Class) {
+            return sent.toString().equals(received.toString());
         }
-        // Without equals, the text shows the value, as of a currency. A lock shows its identity, and has no value to
-        // lose.
-        String text = sent.toString();
-        return text.contains("@" + Integer.toHexString(sent.hashCode())) || text.equals(received.toString());
+        // An object that has only its identity, such as a lock or a matcher, has no value to lose, whatever its text.
+        return !(sent instanceof Enum) && sent.hashCode() == System.identityHashCode(sent);
     }
 }
