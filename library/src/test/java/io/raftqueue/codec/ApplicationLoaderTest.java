@@ -32,6 +32,8 @@ class ApplicationLoaderTest {
         }
     }
 
+    public static final class AnyResult extends TypeReference<Object> {}
+
     /** Has a payload class and a module of its own, and shares the library with its container. */
     private static final class War extends URLClassLoader {
         final Class<?> order;
@@ -40,9 +42,13 @@ class ApplicationLoaderTest {
             super(new URL[] {directory.toUri().toURL()}, ApplicationLoaderTest.class.getClassLoader());
             Path services = Files.createDirectories(directory.resolve("META-INF/services"));
             Files.writeString(services.resolve(Module.class.getName()), Capitals.class.getName());
-            try (InputStream file = DeployedOrder.class.getResourceAsStream("DeployedOrder.class")) {
+            order = deploy(DeployedOrder.class);
+        }
+
+        Class<?> deploy(Class<?> type) throws IOException {
+            try (InputStream file = getResourceAsStream(type.getName().replace('.', '/') + ".class")) {
                 byte[] bytes = file.readAllBytes();
-                order = defineClass(null, bytes, 0, bytes.length);
+                return defineClass(null, bytes, 0, bytes.length);
             }
         }
     }
@@ -76,6 +82,17 @@ class ApplicationLoaderTest {
         try (var war = new War(directory)) {
             Callable<String> result =
                     () -> json(JsonCodec.of(war.order).forResults(new TypeReference<Object>() {}), war.order);
+            assertThat(withSystemLoader(result)).isEqualTo("{\"Cents\":990}");
+        }
+    }
+
+    @Test
+    @SuppressWarnings("unchecked") // it is a copy of AnyResult
+    void aResultGetsTheModulesOfItsTypeReference(@TempDir Path directory) throws Exception {
+        try (var war = new War(directory)) {
+            var type = (TypeReference<Object>)
+                    war.deploy(AnyResult.class).getConstructor().newInstance();
+            Callable<String> result = () -> json(JsonCodec.of(String.class).forResults(type), war.order);
             assertThat(withSystemLoader(result)).isEqualTo("{\"Cents\":990}");
         }
     }
