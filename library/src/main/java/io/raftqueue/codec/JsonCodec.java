@@ -154,7 +154,7 @@ public final class JsonCodec<T> implements PayloadCodec<T> {
     private static <T> JsonCodec<T> withDefaultMapper(Type type, Class<?> reference, Class<?> payload) {
         Class<?> origin = type instanceof Class<?> raw ? raw : reference;
         // A loader with another copy of Jackson has modules that cannot be registered.
-        ClassLoader loader = ApplicationLoader.seeing(origin, payload, ObjectMapper.class);
+        ClassLoader loader = ApplicationLoader.seeing(origin, payload, reference, ObjectMapper.class);
         SoftReference<Defaults> cached = DEFAULTS.get(loader);
         Defaults defaults = cached == null ? null : cached.get();
         if (defaults == null) {
