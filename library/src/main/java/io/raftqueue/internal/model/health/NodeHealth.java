@@ -16,6 +16,7 @@ import java.util.stream.Collectors;
 /** Describes the health issues of a cluster's nodes, as seen by one of them. */
 final class NodeHealth {
     static final String DAMAGED_FILES = "damaged-files";
+    static final String DISK_HANGS = "disk-hangs";
 
     private static final int STALL_MILLIS = 3_000;
     private static final int SLOW_MILLIS = 500;
@@ -50,7 +51,7 @@ final class NodeHealth {
                     status.id() + " was removed from its cluster",
                     "Use another node, and stop this one.");
         } else {
-            issues.checkMembers();
+            issues.checkProgress();
             issues.checkDisk();
             issues.checkDamage();
             issues.checkBacklog(backlogBytes);
@@ -61,6 +62,23 @@ final class NodeHealth {
 
     private void add(String kind, boolean critical, String description, String remedy, String... subjects) {
         found.add(HealthIssue.ofNode(kind, critical, description, remedy, subjects));
+    }
+
+    /** An outdated status says nothing about the other members, nor why this one has stopped updating it. */
+    private void checkProgress() {
+        if (isStalled()) {
+            add(
+                    DISK_HANGS,
+                    true,
+                    status.id() + " has stalled: its disk hangs, or its process was paused or is overloaded",
+                    "If this persists, use another node, and check this machine's disk, CPU load and garbage collection.");
+        } else {
+            checkMembers();
+        }
+    }
+
+    private boolean isStalled() {
+        return stat(NodeFigure.STATUS_AGE_MILLIS) > STALL_MILLIS;
     }
 
     private void checkMembers() {
@@ -201,9 +219,9 @@ final class NodeHealth {
                     "The disk of " + status.id() + " is nearly full: " + mebibytes(free) + " free",
                     "Free up space: below " + mebibytes(limit) + ", sends may be rejected.");
         }
-        if (stat(NodeFigure.FSYNC_RUNNING_MILLIS) > STALL_MILLIS || stat(NodeFigure.STATUS_AGE_MILLIS) > STALL_MILLIS) {
+        if (stat(NodeFigure.FSYNC_RUNNING_MILLIS) > STALL_MILLIS && !isStalled()) {
             add(
-                    "disk-hangs",
+                    DISK_HANGS,
                     true,
                     "The disk of " + status.id() + " is not responding",
                     "Use another node, and check this machine's disk.");

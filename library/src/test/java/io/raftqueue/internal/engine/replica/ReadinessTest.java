@@ -24,6 +24,7 @@ import io.raftqueue.internal.engine.net.PeerMessage;
 import io.raftqueue.internal.engine.net.PeerMessage.HelloResponse;
 import io.raftqueue.internal.engine.replica.status.PublishedStatus;
 import io.raftqueue.internal.model.command.ReplicatedQueueStats;
+import io.raftqueue.internal.model.health.NodeIssues;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -119,6 +120,10 @@ class ReadinessTest {
         assertThat(status.role()).isEqualTo(Role.CANDIDATE);
         assertThat(status.leaderId()).isNull();
         assertThat(status.figures()).containsEntry(NodeFigure.STATUS_AGE_MILLIS.key(), 4_000.0);
+        assertThat(NodeIssues.of(status))
+                .as("it knows neither the cause, nor whether the others have a leader")
+                .singleElement()
+                .satisfies(issue -> assertThat(issue.description()).contains("has stalled", "disk", "paused"));
         node.advance(core, 20);
         published.publish(node.now, true);
         assertThat(published.status().ready()).isTrue();
@@ -135,6 +140,8 @@ class ReadinessTest {
         assertThat(published.status().notReady())
                 .containsExactly("the disk is not responding: an fsync has taken 4s so far");
         assertThat(published.status().figures()).containsEntry(NodeFigure.FSYNC_RUNNING_MILLIS.key(), 4_000.0);
+        assertThat(NodeIssues.of(published.status()))
+                .anyMatch(issue -> issue.description().matches("The disk of .* is not responding"));
         core.sync.latency.end(node.now);
         assertThat(published.status().ready()).isTrue();
     }
@@ -159,7 +166,8 @@ class ReadinessTest {
             published.publish(node.now, true);
         }
         assertThat(core.consensus.role()).isEqualTo(RaftRole.LEADER);
-        assertThat(published.status().notReady().toString()).contains("leader, but nothing was committed for ");
+        assertThat(published.status().notReady().toString())
+                .contains("leader, but nothing was committed for ", "disks", "repair");
         assertThat(published.status().leaderId()).isNull();
     }
 

@@ -187,7 +187,7 @@ final class Readiness {
                         ErrorCode.NO_LEADER,
                         "leader, but nothing was committed for "
                                 + TimeText.rounded(f.leadership().stuckMillis())
-                                + ": the disks of too many members are not responding")
+                                + ": too many members store nothing, because their disks hang or they await a repair")
                 : null;
     }
 
