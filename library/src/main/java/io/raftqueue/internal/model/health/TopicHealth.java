@@ -26,7 +26,7 @@ public final class TopicHealth {
     private final Set<String> fullSubscribers = new HashSet<>();
 
     /** Of the topics that are paused, or for whose messages a consumer waits on this node. */
-    private final List<HealthIssue> withoutEffect = new ArrayList<>();
+    private final Map<String, List<HealthIssue>> withoutEffect = new LinkedHashMap<>();
 
     private TopicHealth() {}
 
@@ -50,9 +50,7 @@ public final class TopicHealth {
         var part = new TopicHealth();
         if (isTopic(queue)) {
             part.byTopic.put(queue.name(), subscribers(queue));
-            withoutEffect.stream()
-                    .filter(issue -> issue.queues().contains(queue.name()))
-                    .forEach(part.withoutEffect::add);
+            part.withoutEffect.put(queue.name(), withoutEffect.getOrDefault(queue.name(), List.of()));
         } else if (coversFull(queue)) {
             part.fullSubscribers.add(queue.name());
         }
@@ -89,17 +87,18 @@ public final class TopicHealth {
                     "Further subscribers block or drop: " + more,
                     "The list of queues marks their topics."));
         }
-        withoutEffect.stream().limit(MAX_ISSUES).forEach(found::add);
+        withoutEffect.values().stream().flatMap(List::stream).limit(MAX_ISSUES).forEach(found::add);
         return found;
     }
 
     private void checkEffects(InternalNode node, QueueStats queue) {
         String topic = queue.name();
+        List<HealthIssue> issues = withoutEffect.computeIfAbsent(topic, unused -> new ArrayList<>());
         if (node.hasWaitingConsumers(topic)) {
-            withoutEffect.add(consumerIssue(node, topic));
+            issues.add(consumerIssue(node, topic));
         }
         if (queue.settings().paused()) {
-            withoutEffect.add(warning(
+            issues.add(warning(
                     "paused",
                     topic,
                     topic + " is paused only for the messages that it still holds",
