@@ -152,6 +152,11 @@ public final class MemberNode extends ReplicatedNode implements RaftNode, Intern
     }
 
     @Override
+    public boolean hasLeader() {
+        return replica.hasLeader();
+    }
+
+    @Override
     public List<StoredMessage> firstMessages(String queue, StoredState state, int limit) {
         return Calls.await(replica.messages(queue, Set.of(state), 0, limit)).messages();
     }

@@ -28,6 +28,9 @@ public final class HealthMonitor {
     public interface Owner {
         HealthMonitor health();
 
+        /** Whether {@code status()} would name a leader, without the cost of that call. */
+        boolean hasLeader();
+
         /** Lists the first messages in a state, from the local state and without their bodies. Waits for the Raft thread. */
         List<StoredMessage> firstMessages(String queue, StoredState state, int limit);
     }
@@ -35,15 +38,18 @@ public final class HealthMonitor {
     final InternalNode node;
     final QueueDiagnostics diagnostics;
     private final Clock clock;
+    private final ObservedTime time;
     private final Executor blocking;
     private volatile long dueNanos;
+    private volatile boolean wasReady;
 
     /** @param blocking runs one task at a time for this monitor, which may wait for the disk */
     public HealthMonitor(InternalNode node, Clock clock, Executor blocking) {
         this.node = node;
         this.clock = clock;
         this.blocking = blocking;
-        this.diagnostics = new QueueDiagnostics(node, clock::leaseNanoTime, clock::instant);
+        this.time = new ObservedTime(clock);
+        this.diagnostics = new QueueDiagnostics(node, time::nanoTime, clock::instant);
         this.dueNanos = clock.leaseNanoTime();
     }
 
@@ -64,8 +70,22 @@ public final class HealthMonitor {
         long now = clock.leaseNanoTime();
         if (now - dueNanos >= 0) {
             dueNanos = now + MIN_INTERVAL_NANOS;
-            diagnostics.examine(blocking);
+            time.tick(
+                    node instanceof Owner owner
+                            ? owner.hasLeader()
+                            : node.status().leaderId() != null);
+            if (hasBeenReady()) {
+                diagnostics.examine(blocking);
+            }
         }
+    }
+
+    /** Until then the node replays its log, whose old failures would count as those of the last minute. */
+    private boolean hasBeenReady() {
+        if (!wasReady && node.status().ready()) {
+            wasReady = true;
+        }
+        return wasReady;
     }
 
     /** Returns every problem, the worst first. */
@@ -108,7 +128,12 @@ public final class HealthMonitor {
      * @param visible whether the caller may browse a dead-letter queue
      */
     public QueueReport ofQueues(NodeStatus status, List<QueueStats> queues, Predicate<String> visible) {
-        return new QueueReport(node, diagnostics, status.leaderId() != null, queues, visible);
+        return new QueueReport(node, diagnostics, followsCluster(status), queues, visible);
+    }
+
+    /** Whether the node's view is current. A node that has failed still names its last leader. */
+    static boolean followsCluster(NodeStatus status) {
+        return status.leaderId() != null && !status.failed();
     }
 
     /** Returns why the messages of a queue do not move. Of the node, it tells only what a refused call would. */

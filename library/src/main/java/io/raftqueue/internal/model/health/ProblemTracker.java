@@ -22,8 +22,9 @@ public final class ProblemTracker {
     /** A changed queue is watched until the sampler has seen the change. */
     static final int WATCH_CHECKS = 3;
 
-    /** Every start and election has these problems for a moment, so they begin only once they have lasted. */
-    private static final Set<String> TRANSIENT_KINDS = Set.of("no-leader", "not-ready", "member-away", "standby-away");
+    /** Every start, election and pause has these problems for a moment, so they begin only once they have lasted. */
+    private static final Set<String> TRANSIENT_KINDS =
+            Set.of("no-leader", "not-ready", "member-away", "standby-away", NodeHealth.DISK_HANGS);
 
     private static final int CONFIRM_CHECKS = 4;
 
@@ -63,7 +64,11 @@ public final class ProblemTracker {
     private final Map<String, Long> bytes = new HashMap<>();
     private long totalBytes;
     private long version;
-    private double damageFindings;
+
+    /** The node's count of damage at the previous check, and as far as it has been announced. */
+    private double lastFindings;
+
+    private double announcedFindings;
 
     /** Counts only the checks with a leader. Without one, most problems are hidden rather than solved, so none ends. */
     private long check;
@@ -79,11 +84,12 @@ public final class ProblemTracker {
     /** Reports what has changed since the previous call. Call every second. */
     public void check() {
         NodeStatus status = node.status();
-        check += status.leaderId() == null ? 0 : 1;
+        boolean current = HealthMonitor.followsCluster(status);
+        check += current ? 1 : 0;
         watchChangedQueues();
         checkNode(status);
         boolean refresh = check % REFRESH_CHECKS == 0;
-        if (status.leaderId() != null && (refresh || !watched.isEmpty())) {
+        if (current && (refresh || !watched.isEmpty())) {
             dependencies.forEach((queue, others) -> {
                 if (refresh || others.stream().anyMatch(watched::containsKey)) {
                     watched.putIfAbsent(queue, check);
@@ -126,14 +132,22 @@ public final class ProblemTracker {
             nodeProblems = Set.copyOf(found.keySet());
             bytes.keySet().forEach(this::watch);
         }
-        double findings = status.figures().getOrDefault(RepairFigures.FINDINGS, 0.0);
-        if (findings > damageFindings) {
-            damageFindings = findings;
-            found.putIfAbsent(NodeHealth.DAMAGED_FILES, NodeHealth.repairedDamage(status));
-        }
+        addRepairedDamage(status, found);
         sightings.keySet().retainAll(found.keySet());
         found.entrySet().removeIf(problem -> isUnconfirmed(problem.getKey(), problem.getValue()));
-        update(NODE, found, status.leaderId() != null);
+        update(NODE, found, HealthMonitor.followsCluster(status));
+    }
+
+    /** Damage that no check has seen is repaired only if the node still serves a check later: it may be about to stop on it. */
+    private void addRepairedDamage(NodeStatus status, Map<String, HealthIssue> found) {
+        double findings = status.figures().getOrDefault(RepairFigures.FINDINGS, 0.0);
+        if (found.containsKey(NodeHealth.DAMAGED_FILES)) {
+            announcedFindings = findings;
+        } else if (findings > announcedFindings && findings == lastFindings && status.ready()) {
+            announcedFindings = findings;
+            found.put(NodeHealth.DAMAGED_FILES, NodeHealth.repairedDamage(status));
+        }
+        lastFindings = findings;
     }
 
     private boolean isUnconfirmed(String id, HealthIssue issue) {
@@ -172,7 +186,9 @@ public final class ProblemTracker {
 
     private boolean dependsOnTime(QueueStats queue) {
         return health.diagnostics.isPending(queue)
-                || (queue.depth() > 0 && !QueueHealth.isOverdue(queue, health.diagnostics.idleTime(queue)));
+                || (queue.depth() > 0 && !QueueHealth.hasOldBacklog(queue))
+                || (health.diagnostics.awaitsConsumer(queue)
+                        && !QueueHealth.isOverdue(queue, health.diagnostics.idleTime(queue)));
     }
 
     private void noteDependencies(QueueStats queue, QueueReport report) {

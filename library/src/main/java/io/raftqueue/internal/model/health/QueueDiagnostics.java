@@ -54,8 +54,11 @@ import org.slf4j.LoggerFactory;
  * <p>A handler is reported as hanging if one of the first 16 leased messages has no new progress for a minute, or for the
  * queue's lease if that is longer. They are listed by id, so a hanging one is among them once the earlier ones have ended.
  *
+ * <p>A leased message may only be prefetched. So until its own progress changes, both times restart whenever a message that its
+ * consumer leased no later ends or advances. The first 1,000 leases are examined for that.
+ *
  * <p>Deliveries are reported as failing when at least three failures outnumber the acks of the last minute, or when nothing was
- * acknowledged and at least three messages await a retry.
+ * acknowledged in that minute or since the last failure, and at least three messages await a retry.
  */
 final class QueueDiagnostics {
     private static final Logger LOG = LoggerFactory.getLogger(QueueDiagnostics.class);
@@ -68,18 +71,22 @@ final class QueueDiagnostics {
     private static final long ROUND_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
     private static final int SAMPLE_MESSAGES = 100;
     private static final int SAMPLE_BYTES = 1 << 20;
-    private static final int SAMPLE_LEASES = 16;
+    private static final int SAMPLE_LEASES = 1_000;
+    private static final int SAMPLE_JOBS = 16;
     private static final int MAX_BLOCKERS = 3;
     private static final int MIN_FAILURES = 3;
 
     private final InternalNode node;
     private final LongSupplier nanoTime;
     private final Map<String, Observed> observed = new ConcurrentHashMap<>();
-    /** Of the queues with ready messages. */
+    /** Of the queues that {@linkplain #awaitsConsumer await a consumer}. */
     private final Map<String, Idle> idle = new ConcurrentHashMap<>();
 
     /** By the name of the source. */
     private final Map<String, String> deadLetterQueues = new ConcurrentHashMap<>();
+
+    /** The inverse of {@link #deadLetterQueues}. */
+    private final Map<String, Set<String>> sources = new ConcurrentHashMap<>();
 
     private final InstantSource wallClock;
     private final DeliveryLimits limits;
@@ -111,7 +118,14 @@ final class QueueDiagnostics {
     private record Idle(long delivered, long sinceNanos) {}
 
     /** What is known of a message without its body. It stays equal for the duration of a lease. */
-    private record Listed(long id, int deliveries, @Nullable String holder, long blockedBy) {}
+    private record Listed(long id, int deliveries, @Nullable String holder, long blockedBy) {
+        String consumer() {
+            return Objects.requireNonNullElse(holder, "a consumer");
+        }
+    }
+
+    /** @param seenNanos when it was first sampled, which orders the leases of a consumer */
+    private record Lease(Listed message, long seenNanos, Blocking held) {}
 
     private record Counters(long nanos, long failed, long acked) {}
 
@@ -151,7 +165,7 @@ final class QueueDiagnostics {
     /**
      * What is known about a message that is leased or holds up its group.
      *
-     * @param since when it was first seen, or its progress last changed
+     * @param since when it was first seen, its progress last changed, or it may last have been waiting for a handler
      * @param progress a hash of its progress, or null if it has none
      * @param advanced whether its progress has changed since it was first seen
      */
@@ -172,7 +186,9 @@ final class QueueDiagnostics {
         /** The current blockers, by id. */
         Map<Long, Blocking> blockers = Map.of();
 
-        Map<Listed, Blocking> leases = Map.of();
+        /** The sampled leases, by id. */
+        Map<Long, Lease> leases = Map.of();
+
         Diagnosis.@Nullable Hanging hanging;
         long leasesSampledNanos;
         long examinedNanos;
@@ -183,12 +199,16 @@ final class QueueDiagnostics {
         /** When a tenant was last seen waiting for a limit. */
         long throttledNanos;
 
+        /** The counters when the latest failure was noticed. */
+        Counters lastFailure;
+
         volatile int nextMoveBytes;
         volatile Diagnosis diagnosis = Diagnosis.HEALTHY;
 
         Observed(QueueStats queue, long now) {
             leasesSampledNanos = now;
             examinedNanos = now - WINDOW.toNanos();
+            lastFailure = new Counters(now, queue.failed(), queue.acked());
             // Old failures say nothing about the present, unless nothing has ever succeeded.
             window.add(new Counters(now, queue.acked() == 0 ? 0 : queue.failed(), queue.acked()));
         }
@@ -201,6 +221,9 @@ final class QueueDiagnostics {
         }
 
         void count(QueueStats queue, long now) {
+            if (queue.failed() != lastFailure.failed()) {
+                lastFailure = new Counters(now, queue.failed(), queue.acked());
+            }
             if (now - window.getLast().nanos() >= COUNTER_INTERVAL_NANOS) {
                 window.add(new Counters(now, queue.failed(), queue.acked()));
             }
@@ -234,24 +257,46 @@ final class QueueDiagnostics {
                 sampled.hanging());
     }
 
-    /** Returns how long the queue has had ready messages without delivering one. Never blocks. */
+    /** Returns how long the queue has awaited a consumer without delivering a message. Never blocks. */
     Duration idleTime(QueueStats queue) {
         Idle known = idle.get(queue.name());
-        return known == null || known.delivered() != delivered(queue)
+        return known == null || known.delivered() != delivered(queue) || !awaitsConsumer(queue)
                 ? Duration.ZERO
                 : Duration.ofNanos(nanoTime.getAsLong() - known.sinceNanos());
     }
 
     /** Whether the queue holds dead letters of another. Never blocks. */
     boolean holdsDeadLetters(QueueStats queue) {
-        return deadLetterQueues.entrySet().stream()
-                .filter(source -> source.getValue().equals(queue.name()))
-                .flatMap(source -> Stream.ofNullable(node.queueStats(source.getKey())))
+        return sources.getOrDefault(queue.name(), Set.of()).stream()
+                .flatMap(source -> Stream.ofNullable(node.queueStats(source)))
                 .anyMatch(source -> node.countMoved(source) > 0);
     }
 
+    private void setDeadLetterQueue(String source, @Nullable String holder) {
+        String before = holder == null ? deadLetterQueues.remove(source) : deadLetterQueues.put(source, holder);
+        if (before != null && !before.equals(holder)) {
+            sources.computeIfPresent(before, (name, names) -> names.remove(source) && names.isEmpty() ? null : names);
+        }
+        if (holder != null) {
+            sources.computeIfAbsent(holder, unused -> ConcurrentHashMap.newKeySet())
+                    .add(source);
+        }
+    }
+
+    /** Whether a consumer could receive a message, and none is busy with one. Never blocks. */
+    boolean awaitsConsumer(QueueStats queue) {
+        if (queue.depth() <= queue.blocked()
+                || queue.leased() > 0
+                || queue.settings().paused()) {
+            return false;
+        }
+        ReplicatedQueueStats stats = node.replicatedStats(queue.name());
+        return stats == null || !stats.deliveries().tenantsThrottled();
+    }
+
+    /** Counts only what takes a consumer: a message may also become a dead letter by expiring. */
     private static long delivered(QueueStats queue) {
-        return queue.acked() + queue.taken() + queue.redelivered() + queue.setAside() + queue.leased();
+        return queue.acked() + queue.taken() + queue.redelivered() + queue.failed();
     }
 
     /** Whether the diagnosis may change even if the queue does not. Never blocks. */
@@ -351,7 +396,7 @@ final class QueueDiagnostics {
         }
         changes.deletedOf(observed.keySet()).forEach(this::forget);
         changes.deletedOf(idle.keySet()).forEach(idle::remove);
-        changes.deletedOf(deadLetterQueues.keySet()).forEach(deadLetterQueues::remove);
+        changes.deletedOf(deadLetterQueues.keySet()).forEach(source -> setDeadLetterQueue(source, null));
         changes.changed().forEach(queue -> onChanged(queue, now));
         version = changes.version();
         suspects.values().removeIf(Suspect::isSettled);
@@ -393,7 +438,7 @@ final class QueueDiagnostics {
         boolean explained = blocker != null && queue.leased() + queue.delayed() <= 1;
         known.diagnosis = new Diagnosis(
                 blocker,
-                explained ? null : findFailures(queue, known.window.getFirst()),
+                explained ? null : findFailures(queue, known),
                 null,
                 null,
                 findTenantLimits(queue, known, now),
@@ -402,9 +447,8 @@ final class QueueDiagnostics {
     }
 
     private void onChanged(QueueStats queue, long now) {
-        deadLetterQueues.compute(
-                queue.name(), (name, before) -> queue.settings().deadLetterQueue());
-        if (queue.depth() == 0) {
+        setDeadLetterQueue(queue.name(), queue.settings().deadLetterQueue());
+        if (!awaitsConsumer(queue)) {
             idle.remove(queue.name());
         } else {
             idle.merge(
@@ -439,23 +483,46 @@ final class QueueDiagnostics {
             return null;
         }
         List<Listed> leased = list(queue, MessageState.LEASED, SAMPLE_LEASES);
-        Map<Long, JobState> jobs = node.jobStates(
-                node.queue(queue.name(), PayloadCodec.raw()),
-                leased.stream().map(Listed::id).toList());
-        Map<Listed, Blocking> leases = new HashMap<>();
-        Diagnosis.Hanging first = null;
+        List<Long> first = leased.stream().limit(SAMPLE_JOBS).map(Listed::id).toList();
+        Map<Long, JobState> jobs = node.jobStates(node.queue(queue.name(), PayloadCodec.raw()), first);
+        known.leases = observeLeases(known.leases, leased, jobs, now);
+        long limit = Math.max(WINDOW.toNanos(), queue.settings().lease().toNanos());
+        return first.stream()
+                .flatMap(id -> Stream.ofNullable(known.leases.get(id)))
+                .filter(lease -> now - lease.held().since() > limit)
+                .map(lease -> new Diagnosis.Hanging(
+                        lease.message().id(), lease.message().consumer()))
+                .findFirst()
+                .orElse(null);
+    }
+
+    private static Map<Long, Lease> observeLeases(
+            Map<Long, Lease> before, List<Listed> leased, Map<Long, JobState> jobs, long now) {
+        Map<Long, Lease> leases = new HashMap<>();
         for (Listed message : leased) {
-            Blocking held = Blocking.observe(known.leases.get(message), jobs.get(message.id()), now);
-            leases.put(message, held);
-            if (first == null
-                    && now - held.since()
-                            > Math.max(
-                                    WINDOW.toNanos(), queue.settings().lease().toNanos())) {
-                first = new Diagnosis.Hanging(message.id(), Objects.requireNonNullElse(message.holder(), "a consumer"));
-            }
+            Lease known = before.get(message.id());
+            JobState job = jobs.get(message.id());
+            leases.put(
+                    message.id(),
+                    known == null || !known.message().equals(message)
+                            ? new Lease(message, now, Blocking.observe(null, job, now))
+                            : new Lease(message, known.seenNanos(), Blocking.observe(known.held(), job, now)));
         }
-        known.leases = leases;
-        return first;
+        // For each consumer, the age of its oldest lease that has ended or advanced.
+        Map<String, Long> changed = new HashMap<>();
+        before.forEach((id, lease) -> {
+            if (!lease.equals(leases.get(id))) {
+                changed.merge(lease.message().consumer(), now - lease.seenNanos(), Math::max);
+            }
+        });
+        leases.replaceAll((id, lease) -> !lease.held().advanced()
+                        && changed.getOrDefault(lease.message().consumer(), -1L) >= now - lease.seenNanos()
+                ? new Lease(
+                        lease.message(),
+                        lease.seenNanos(),
+                        new Blocking(now, lease.held().progress(), false))
+                : lease);
+        return leases;
     }
 
     /** Blocked messages are normal while a group is processed. Returns a blocker that has failed or is slow. */
@@ -474,7 +541,7 @@ final class QueueDiagnostics {
         known.blockers = blockers;
         for (var blocker : blockers.entrySet()) {
             for (Sampled message : sample(queue, Set.of(MessageState.values()), blocker.getKey(), 1)) {
-                String cause = cause(message, blocker.getValue(), now);
+                String cause = cause(message, blocker.getValue(), known.leases.get(message.id()), now);
                 if (message.id() == blocker.getKey() && message.state() != MessageState.DEAD && cause != null) {
                     return new Diagnosis.Blocker(String.valueOf(message.group()), message.id(), message.state(), cause);
                 }
@@ -483,10 +550,12 @@ final class QueueDiagnostics {
         return null;
     }
 
-    private @Nullable String cause(Sampled blocker, Blocking blocking, long now) {
+    private @Nullable String cause(Sampled blocker, Blocking blocking, @Nullable Lease lease, long now) {
         boolean leased = blocker.state() == MessageState.LEASED;
         Instant until = blocker.until();
-        boolean slow = now - blocking.since() > WINDOW.toNanos();
+        // It may have held up its group for long before it was leased, or started.
+        boolean slow = lease != null
+                && Math.min(now - blocking.since(), now - lease.held().since()) > WINDOW.toNanos();
         if (leased && blocking.advanced() && !slow) {
             return null; // a job that advances is healthy, even if an earlier delivery has failed
         } else if (blocker.error() != null) {
@@ -502,18 +571,22 @@ final class QueueDiagnostics {
         return null;
     }
 
-    private Diagnosis.@Nullable Failures findFailures(QueueStats queue, Counters before) {
+    private Diagnosis.@Nullable Failures findFailures(QueueStats queue, Observed known) {
+        Counters before = known.window.getFirst();
         long failed = queue.failed() - before.failed();
         long acked = queue.acked() - before.acked();
-        boolean failing = failed >= MIN_FAILURES && failed > acked;
+        // A report must not end merely because the waiting retries fail again one by one.
+        int minimum = known.diagnosis.failures() == null ? MIN_FAILURES : 1;
+        boolean failing = failed >= minimum && failed > acked;
+        boolean succeeds = acked > 0 || queue.acked() > known.lastFailure.acked();
         if (queue.failed() == 0
                 || queue.depth() + queue.leased() + queue.delayed() == 0
-                || (!failing && (acked > 0 || queue.delayed() == 0))) {
+                || (!failing && (succeeds || queue.delayed() == 0))) {
             return null;
         }
         List<Sampled> failures = recentFailures(queue, Set.of(MessageState.DELAYED));
         // With a long backoff, a queue in which everything fails may have no delivery in the whole window.
-        if (!failing && failures.size() < MIN_FAILURES) {
+        if (!failing && failures.size() < minimum) {
             return null;
         }
         if (failures.isEmpty()) {
@@ -554,7 +627,7 @@ final class QueueDiagnostics {
                 ? member.firstMessages(queue.name(), StoredState.valueOf(state.name()), limit).stream()
                         .map(each -> new Listed(each.id(), each.deliveries(), each.consumer(), each.blockedBy()))
                         .toList()
-                : sample(queue, Set.of(state), 0, limit).stream()
+                : sample(queue, Set.of(state), 0, Math.min(limit, SAMPLE_MESSAGES)).stream()
                         .map(each -> new Listed(each.id(), each.deliveries(), each.holder(), each.blockedBy()))
                         .toList();
     }

@@ -133,7 +133,7 @@ public final class QueueHealth {
         }
         var heldBack = AffectedQueues.of(
                 queues.stream()
-                        .filter(queue -> queue.oldestAgeMillis() > IDLE_THRESHOLD.toMillis()
+                        .filter(queue -> hasOldBacklog(queue)
                                 && !isUnconsumed(queue, idleTime.apply(queue), diagnosis)
                                 && diagnosis.apply(queue).heldBackBy() != null)
                         .toList(),
@@ -359,13 +359,16 @@ public final class QueueHealth {
                 && !diagnosis.apply(queue).tenants().allThrottled();
     }
 
-    /** Whether the ready messages have waited so long that a consumer should have received one. */
+    /** Whether messages have been available for so long that a consumer should have received one. */
     static boolean isOverdue(QueueStats queue, Duration idleTime) {
         // A low rate limit keeps waiting consumers idle between two deliveries.
         RateLimit rate = queue.settings().rateLimit();
         Duration expectedGap = rate == null ? Duration.ZERO : rate.period().dividedBy(rate.messages());
-        return queue.oldestAgeMillis() > IDLE_THRESHOLD.toMillis()
-                && idleTime.compareTo(IDLE_THRESHOLD.plus(expectedGap)) > 0;
+        return idleTime.compareTo(IDLE_THRESHOLD.plus(expectedGap)) > 0;
+    }
+
+    static boolean hasOldBacklog(QueueStats queue) {
+        return queue.oldestAgeMillis() > IDLE_THRESHOLD.toMillis();
     }
 
     /**

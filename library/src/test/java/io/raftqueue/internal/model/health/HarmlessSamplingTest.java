@@ -1,5 +1,6 @@
 package io.raftqueue.internal.model.health;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
@@ -8,6 +9,7 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.base.lifecycle.OptionalReads;
 import io.raftqueue.internal.member.MemberNode;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -16,7 +18,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
@@ -80,6 +84,35 @@ class HarmlessSamplingTest {
                     .until(() -> node.health().all().stream()
                             .anyMatch(issue -> Set.of("damaged-files", "failed").contains(issue.kind())));
             orders(node).send("it still runs");
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, +failed", "true, +damaged-files +failed"})
+    void aNodeThatStopsOnDamageAnnouncesNoRepairAndNoEnd(boolean foundBefore, String expected) throws Exception {
+        try (MemberNode node = start()) {
+            orders(node).send("the payload");
+            fill(node, true);
+        }
+        try (MemberNode node = start()) {
+            List<ProblemTracker.Change> changes = new ArrayList<>();
+            var tracker = new ProblemTracker(node.health(), changes::add);
+            damage("the payload");
+            if (foundBefore) {
+                OptionalReads.run(() -> assertThatThrownBy(
+                        () -> node.scan(orders(node), Set.of(MessageState.READY), 0, message -> true)));
+                tracker.check();
+            }
+            assertThatThrownBy(() -> orders(node).poll());
+            await().until(() -> node.status().failed());
+            for (int i = 0; i < 10; i++) {
+                tracker.check();
+            }
+
+            assertThat(changes)
+                    .filteredOn(change -> !change.id().startsWith("disk-")) // the machine's disk may be slow
+                    .map(change -> (change.began() ? "+" : "-") + change.id())
+                    .containsExactly(expected.split(" ", -1));
         }
     }
 

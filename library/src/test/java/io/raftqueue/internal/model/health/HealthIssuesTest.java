@@ -163,7 +163,7 @@ class HealthIssuesTest {
 
     @Test
     void fullPausedAndUnconsumedQueuesAreReported() {
-        assertThat(ofQueues(Duration.ofMinutes(2), queue("full", 5, 0, 0, defaults -> defaults.maxMessages(5))))
+        assertThat(ofQueues(Duration.ZERO, queue("full", 5, 0, 0, defaults -> defaults.maxMessages(5))))
                 .containsExactly("full is full: sends are rejected");
         assertThat(ofQueues(Duration.ofMinutes(2), queue("mails", 1, 0, 0, defaults -> defaults.paused(true))))
                 .containsExactly("mails is paused: 1 message waiting");

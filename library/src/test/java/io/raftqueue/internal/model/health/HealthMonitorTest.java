@@ -3,6 +3,7 @@ package io.raftqueue.internal.model.health;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.raftqueue.Delivery;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.SendOptions;
@@ -13,15 +14,19 @@ import io.raftqueue.internal.member.MemberNode;
 import io.raftqueue.internal.model.spi.InternalNode;
 import io.raftqueue.internal.node.ClusterFixture;
 import io.raftqueue.simulation.Threads;
+import io.raftqueue.testing.TestClock;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -46,6 +51,11 @@ class HealthMonitorTest {
         }
     });
 
+    @BeforeEach
+    void awaitReady() {
+        await().until(() -> node.status().ready());
+    }
+
     private RaftQueue<String> queue(String name) {
         return node.queue(name, PayloadCodec.string());
     }
@@ -53,6 +63,15 @@ class HealthMonitorTest {
     private void run(int seconds) {
         for (int i = 0; i < seconds; i++) {
             clock.skip(Duration.ofSeconds(1));
+            health.tick();
+            tracker.check();
+        }
+    }
+
+    /** Like {@link #run}, but delays end and messages expire. */
+    private void runWithTimers(int seconds) {
+        for (int i = 0; i < seconds; i += 2) {
+            TestClock.of(node).advance(Duration.ofSeconds(2));
             health.tick();
             tracker.check();
         }
@@ -107,6 +126,150 @@ class HealthMonitorTest {
             run(20);
         }
         assertThat(changes).containsExactly("+handler-hangs jobs");
+    }
+
+    private Delivery<String> leaseForAnHour(RaftQueue<String> queue) throws InterruptedException {
+        Delivery<String> delivery = queue.lease();
+        delivery.extend(Duration.ofHours(1));
+        return delivery;
+    }
+
+    private void reportProgress(RaftQueue<String> queue, Delivery<String> job, int steps) {
+        for (byte step = 0; step < steps; step++) {
+            var progress = new EncodedMessage(0, new byte[] {step}, "text/plain", Map.of(), Instant.EPOCH, null);
+            node.jobs(queue).storeProgress(job.receipt(), progress).join();
+            run(20);
+        }
+    }
+
+    /** The lowest id is handled last, as a retry may be, and a message of its group waits for it. */
+    @Test
+    void prefetchedMessagesNeitherHangNorBlock() throws InterruptedException {
+        RaftQueue<String> jobs = queue("jobs");
+        jobs.sendAll(List.of("1", "2"), payload -> SendOptions.none().group("g"));
+        jobs.sendAll(Collections.nCopies(29, "job"));
+        var prefetched = new ArrayDeque<Delivery<String>>();
+        while (prefetched.size() < 30) {
+            prefetched.push(leaseForAnHour(jobs));
+        }
+        for (Delivery<String> job : prefetched) {
+            run(8);
+            job.ack();
+        }
+        assertThat(changes).isEmpty();
+    }
+
+    @Test
+    void aJobThatAdvancesExcusesOnlyTheMessagesOfItsConsumer() throws InterruptedException {
+        RaftQueue<String> jobs = queue("jobs");
+        jobs.sendAll(List.of("long", "prefetched", "hangs"));
+        Delivery<String> job = leaseForAnHour(jobs);
+        leaseForAnHour(jobs);
+        reportProgress(jobs, job, 5);
+        assertThat(changes).isEmpty();
+
+        long hanging = leaseForAnHour(node.withConsumer(jobs, "other")).id();
+        reportProgress(jobs, job, 4);
+        assertThat(health.all())
+                .filteredOn(issue -> issue.kind().equals("handler-hangs"))
+                .map(HealthIssue::messageId)
+                .containsExactly(hanging);
+    }
+
+    @Test
+    void aJobThatHasAdvancedHangsBesideOneThatStillDoes() throws InterruptedException {
+        RaftQueue<String> jobs = queue("jobs");
+        jobs.sendAll(List.of("long", "hangs"));
+        Delivery<String> job = leaseForAnHour(jobs);
+        reportProgress(jobs, leaseForAnHour(jobs), 2);
+        reportProgress(jobs, job, 4);
+        assertThat(changes).containsExactly("+handler-hangs jobs");
+    }
+
+    /** After each expiry, the oldest message is younger than a minute. */
+    @Test
+    void expiryDoesNotEndTheLackOfConsumers() {
+        queue("a").changeSettings(Map.of("timeToLive", "80s", "keepExpired", "true"));
+        for (int i = 0; i < 4; i++) {
+            queue("a").send("1");
+            runWithTimers(40);
+        }
+        run(5);
+        assertThat(node.queueStats("a").dead()).isGreaterThan(1);
+        assertThat(changes).filteredOn(change -> change.contains("nobody")).containsExactly("+nobody-takes a");
+    }
+
+    @Test
+    void consumersHaveAMinuteAfterAResume() {
+        queue("a").changeSettings(Map.of("paused", "true"));
+        queue("a").send("1");
+        run(100);
+        queue("a").changeSettings(Map.of("paused", "false"));
+        run(55);
+        assertThat(changes).containsExactly("+paused a", "-paused a");
+        run(10);
+        assertThat(changes).endsWith("+nobody-takes a");
+    }
+
+    @Test
+    void consumersHaveAMinuteAfterALongJob() throws InterruptedException {
+        queue("a").changeSettings(Map.of("lease", "1h"));
+        queue("a").sendAll(List.of("1", "2"));
+        Delivery<String> job = queue("a").lease();
+        run(100);
+        job.ack();
+        run(55);
+        assertThat(changes).isEmpty();
+    }
+
+    @Test
+    void consumersHaveAMinuteAfterAGroupIsUnblocked() throws InterruptedException {
+        queue("a").sendAll(List.of("1", "2"), payload -> SendOptions.none().group("g"));
+        queue("a").lease().nack(Duration.ofSeconds(100), "no database");
+        runWithTimers(150);
+        assertThat(node.queueStats("a").delayed()).isZero();
+        assertThat(changes).containsExactly("+group-blocked a");
+    }
+
+    @Test
+    void aSuccessEndsTheFailuresAlthoughTheirRetriesStillWait() throws InterruptedException {
+        queue("a").sendAll(List.of("1", "2", "3"));
+        for (int i = 0; i < 3; i++) {
+            queue("a").lease().nack(Duration.ofHours(1), "no database");
+        }
+        run(100);
+        assertThat(changes).containsExactly("+deliveries-fail a");
+
+        queue("a").send("4");
+        queue("a").lease().ack();
+        run(100);
+        assertThat(changes).containsExactly("+deliveries-fail a", "-deliveries-fail a");
+    }
+
+    /** A monitor that reads every MBean asks about each queue separately. */
+    @Test
+    void aSharedDeadLetterQueueAddsLittleToTheCostOfEachQueue() {
+        List<String> names = IntStream.range(0, 400).mapToObj(i -> "q" + i).toList();
+        names.stream().map(name -> queue(name).sendAsync("1")).toList().forEach(CompletableFuture::join);
+        queue("parked").changeSettings(Map.of("lease", "1m"));
+        run(1);
+        clock.skip(Duration.ofMinutes(2));
+        Runnable reports = () -> {
+            assertThat(health.all())
+                    .filteredOn(issue -> issue.kind().equals("nobody-takes"))
+                    .hasSameSizeAs(names);
+            node.queues().forEach(queue -> health.ofQueue(queue, any -> true));
+        };
+        long without = Threads.allocatedBy(reports);
+
+        names.stream()
+                .map(name -> node.configureQueue(name, settings -> settings.deadLetterQueue("parked")))
+                .toList()
+                .forEach(CompletableFuture::join);
+        run(1);
+        long with = Threads.allocatedBy(reports);
+
+        assertThat(with).isLessThan(without + without / 4);
     }
 
     @Test

@@ -63,25 +63,25 @@ class QueueDiagnosticsTest {
     void aRefusedTenantIsNamedUntilItIsPurged() {
         RaftQueue<String> orders = withTenantLimit("tenantMaxMessages", "2");
 
-        assertThat(issuesAfterAnIdleHour(0))
+        assertThat(issuesAfterIdling(0))
                 .containsExactly("orders refuses sends of tenant acme, which has reached tenantMaxMessages=2");
 
         orders.purgeTenant("acme");
-        assertThat(issuesAfterAnIdleHour(0)).isEmpty();
+        assertThat(issuesAfterIdling(0)).isEmpty();
     }
 
     @ParameterizedTest
     @CsvSource({"tenantRateLimit, 1/h", "tenantMaxLeased, 1"})
     void aThrottledTenantIsNamedInsteadOfMissingConsumers(String setting, String value) {
         RaftQueue<String> orders = withTenantLimit(setting, value);
-        assertThat(issuesAfterAnIdleHour(3_600_000)).containsExactly("No consumers on orders: 2 messages waiting");
+        assertThat(issuesAfterIdling(3_600_000)).containsExactly("No consumers on orders: 2 messages waiting");
 
         Delivery<String> first = orders.leaseAsync(Duration.ZERO).join();
         if (setting.equals("tenantRateLimit")) {
             first.ack();
         }
 
-        assertThat(issuesAfterAnIdleHour(3_600_000))
+        assertThat(issuesAfterIdling(3_600_000))
                 .containsExactly(
                         "orders is held back by " + setting + "=" + value + " for tenant acme: 1 message waiting");
     }
@@ -121,12 +121,12 @@ class QueueDiagnosticsTest {
         return orders;
     }
 
-    private List<String> issuesAfterAnIdleHour(long oldestAgeMillis) {
+    private List<String> issuesAfterIdling(long oldestAgeMillis) {
         diagnostics.examine(Runnable::run);
         QueueStats now = node.queueStats("orders");
         QueueStats aged = HealthIssuesTest.queue(
                 "orders", now.depth(), now.leased(), now.blocked(), 0, oldestAgeMillis, now.settings());
-        return HealthIssuesTest.issues(Duration.ofHours(1), diagnostics.of(aged), aged).stream()
+        return HealthIssuesTest.issues(Duration.ofMillis(oldestAgeMillis), diagnostics.of(aged), aged).stream()
                 .map(HealthIssue::description)
                 .toList();
     }
