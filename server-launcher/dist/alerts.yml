@@ -13,6 +13,12 @@ groups:
         for: 1m
         annotations: { summary: "{{ $labels.instance }} is not ready. Check its /readyz for the reason." }
 
+      # Every node reports the problems of the cluster and its queues, so one alert stands for all. A restart ends sooner.
+      - alert: QueueCriticalProblems
+        expr: max by (job) (raftqueue_critical_problems and raftqueue_removed == 0) > 0
+        for: 5m
+        annotations: { summary: "The cluster has a critical problem. queue status names it, with its remedy." }
+
       - alert: QueueTwoClusters
         expr: count by (job) (count by (job, cluster) (raftqueue_node_info{cluster!=""})) > 1
         for: 30s
@@ -31,7 +37,7 @@ groups:
       - alert: QueueDiskStalls
         expr: raftqueue_fsync_running_millis > 3000 or raftqueue_status_age_millis > 3000
         for: 5s
-        annotations: { summary: "The disk of {{ $labels.instance }} is not responding." }
+        annotations: { summary: "{{ $labels.instance }} has stalled: its disk hangs, or its process was paused or is overloaded." }
 
       - alert: QueueDamageNotRepaired
         expr: raftqueue_damaged_files + raftqueue_missing_bodies > 0

@@ -3,6 +3,7 @@ package io.raftqueue;
 import io.raftqueue.internal.model.spi.InternalNode;
 import io.raftqueue.internal.model.spi.OptionalMetric;
 import io.raftqueue.internal.model.spi.OptionalSeries;
+import io.raftqueue.internal.model.spi.ProblemCounts;
 import io.raftqueue.internal.model.spi.QueueMetric;
 import io.raftqueue.internal.model.spi.RepairFigures;
 import io.raftqueue.internal.model.spi.VoterFigures;
@@ -24,6 +25,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Metric {
     private static final List<Kind<NodeStatus>> NODE_METRICS = nodeMetrics();
+
+    private static final List<Kind<ProblemCounts>> PROBLEM_METRICS = ProblemCounts.GAUGES.stream()
+            .map(gauge -> new Kind<ProblemCounts>(gauge.name(), false, gauge.description(), gauge.value()::applyAsInt))
+            .toList();
 
     private static final List<Kind<MemberStatus>> MEMBER_METRICS = List.of(
             new Kind<>(
@@ -152,8 +157,8 @@ public final class Metric {
 
     /**
      * Returns a snapshot of the metrics for the given status and stats. Metrics with the same name are adjacent. The
-     * heap, disk, waiting consumers and refused sends of a queue are unknown here; {@link #follow} reports them, and the
-     * metrics of topics and outcomes.
+     * heap, disk, waiting consumers and refused sends of a queue are unknown here; {@link #follow} reports them, the
+     * counts of problems, and the metrics of topics and outcomes.
      */
     public static List<Metric> of(NodeStatus status, List<QueueStats> queues) {
         List<Metric> all = new ArrayList<>();
@@ -172,7 +177,9 @@ public final class Metric {
             baselines.tryStart(); // whoever sees a ready node also sees all later changes counted
             return node.status();
         };
-        return NODE_METRICS.stream().map(kind -> kind.of(status, List.of()));
+        return Stream.concat(
+                NODE_METRICS.stream().map(kind -> kind.of(status, List.of())),
+                PROBLEM_METRICS.stream().map(kind -> kind.of(node::countProblems, List.of())));
     }
 
     static Stream<Metric> ofMember(InternalNode node, String id) {

@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.member.MemberNode;
 import io.raftqueue.internal.model.spi.InternalNode;
+import io.raftqueue.testing.TestCluster;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -54,6 +56,23 @@ class MetricTest {
             await().untilAsserted(() -> assertThat(current()).isEqualTo(names(node)));
             removed.run();
             assertThat(registry).isEmpty();
+        }
+    }
+
+    /** The nodes of a test cluster have neither MBeans nor HTTP. */
+    @Test
+    void readingTheCountOfProblemsMakesTheNodeLookForThem() {
+        try (TestCluster cluster = TestCluster.start(1)) {
+            cluster.node(1).queue("orders", PayloadCodec.string()).send("a");
+            Metric.follow(cluster.node(1), this::register, registry::remove);
+            await().untilAsserted(() -> {
+                cluster.clock().advance(Duration.ofSeconds(30));
+                assertThat(registry.get("raftqueue_problems[]").value()).isPositive();
+                assertThat(registry.get("raftqueue_critical_problems[]").value())
+                        .isZero();
+                assertThat(((MemberNode) cluster.node(1)).health().all())
+                        .anyMatch(issue -> issue.kind().equals("nobody-takes"));
+            });
         }
     }
 
@@ -113,8 +132,11 @@ class MetricTest {
 
     /** The names and types that GET /metrics reports. */
     private static Map<String, Boolean> names(RaftNode node) {
-        return Metric.of(node.status(), node.queues()).stream()
+        Map<String, Boolean> names = Metric.of(node.status(), node.queues()).stream()
                 .collect(Collectors.toMap(
                         each -> each.name() + List.of(each.labels()), Metric::counter, (a, b) -> a, TreeMap::new));
+        names.put("raftqueue_problems[]", false);
+        names.put("raftqueue_critical_problems[]", false);
+        return names;
     }
 }

@@ -148,6 +148,16 @@ record NodeBean(InternalNode node, HealthMonitor health) implements NodeMXBean {
     }
 
     @Override
+    public int getProblemCount() {
+        return health.count().all();
+    }
+
+    @Override
+    public int getCriticalProblemCount() {
+        return health.count().critical();
+    }
+
+    @Override
     public String getAlerts() {
         List<Shortage> shortages = node.load().shortages();
         String details =

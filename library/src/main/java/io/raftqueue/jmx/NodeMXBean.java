@@ -97,6 +97,28 @@ public interface NodeMXBean {
     }
 
     /**
+     * Returns the number of problems in {@link #getActiveProblems}. It includes warnings about what may be intended, such as a
+     * paused queue.
+     *
+     * @since 0.9.0
+     */
+    @Description("The number of problems in ActiveProblems, including warnings such as a paused queue")
+    default int getProblemCount() {
+        return -1;
+    }
+
+    /**
+     * Returns the number of critical problems in {@link #getActiveProblems}. An election or a restart raises it for a moment,
+     * so alert only if it stays above 0.
+     *
+     * @since 0.9.0
+     */
+    @Description("The number of critical problems in ActiveProblems: alert if it stays above 0")
+    default int getCriticalProblemCount() {
+        return -1;
+    }
+
+    /**
      * Returns a text for people, whose wording may change.
      *
      * @since 0.6.0

@@ -8,7 +8,9 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.base.time.SkippingClock;
+import io.raftqueue.internal.http.monitoring.PrometheusExporter;
 import io.raftqueue.internal.member.MemberNode;
+import io.raftqueue.internal.model.spi.InternalNode;
 import io.raftqueue.internal.model.spi.RepairFigures;
 import io.raftqueue.internal.node.ClusterFixture;
 import io.raftqueue.simulation.ClassPaths;
@@ -25,6 +27,8 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import javax.management.JMException;
 import javax.management.MBeanServer;
 import javax.management.Notification;
@@ -85,6 +89,29 @@ class ActiveProblemsTest {
                 assertThat(about(id))
                         .map(Notification::getType)
                         .endsWith("io.raftqueue.problem.began", "io.raftqueue.problem.ended");
+            });
+        }
+    }
+
+    @Test
+    void theMBeanAndTheMetricsCountTheListedProblems() throws Exception {
+        try (RaftNode node = RaftNode.temporary()) {
+            var console = new Console(node);
+            for (String name : List.of("a", "b", "c", "d")) {
+                node.queue(name, PayloadCodec.string()).changeSettings(Map.of("paused", "true", "maxMessages", "1"));
+            }
+            node.queue("a", PayloadCodec.string()).send("fills it");
+
+            await().untilAsserted(() -> {
+                List<String> lines = console.problems().lines().toList(); // the machine's disk may add a warning
+                assertThat(lines).filteredOn(line -> line.contains("is paused")).hasSize(4);
+                assertThat(SERVER.getAttribute(console.bean, "ProblemCount")).isEqualTo(lines.size());
+                assertThat(SERVER.getAttribute(console.bean, "CriticalProblemCount"))
+                        .isEqualTo(1);
+                String scraped = new PrometheusExporter(InternalNode.of(node), Map.of(), Map.of())
+                        .pieces(List.of()).stream().map(Supplier::get).collect(Collectors.joining());
+                assertThat(scraped.lines())
+                        .contains("raftqueue_problems " + lines.size(), "raftqueue_critical_problems 1");
             });
         }
     }

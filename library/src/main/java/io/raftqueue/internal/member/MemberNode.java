@@ -28,6 +28,7 @@ import io.raftqueue.internal.model.health.HealthMonitor;
 import io.raftqueue.internal.model.spi.InternalNode;
 import io.raftqueue.internal.model.spi.JobState;
 import io.raftqueue.internal.model.spi.NodeLoad;
+import io.raftqueue.internal.model.spi.ProblemCounts;
 import io.raftqueue.internal.model.spi.QueueChanges;
 import io.raftqueue.internal.model.spi.VoterStatus;
 import io.raftqueue.internal.node.CallLimits;
@@ -149,6 +150,12 @@ public final class MemberNode extends ReplicatedNode implements RaftNode, Intern
     @Override
     public HealthMonitor health() {
         return health;
+    }
+
+    @Override
+    public ProblemCounts countProblems() {
+        health.tick(); // a metrics registry may be the node's only adapter
+        return health.count();
     }
 
     @Override

@@ -9,6 +9,7 @@ import io.raftqueue.internal.model.command.SubscriberReport;
 import io.raftqueue.internal.model.command.TopicStats;
 import io.raftqueue.internal.model.spi.InternalNode;
 import io.raftqueue.internal.model.spi.OptionalMetric;
+import io.raftqueue.internal.model.spi.ProblemCounts;
 import io.raftqueue.internal.model.spi.QueueMetric;
 import io.raftqueue.internal.model.spi.VoterFigures;
 import java.lang.management.ManagementFactory;
@@ -130,6 +131,11 @@ public final class PrometheusExporter {
                         + "\",role=\"" + status.role().title() + "\",leader=\"" + label(status.leaderId()) + "\"}",
                 "1");
         metrics();
+        ProblemCounts problems = node.countProblems();
+        if (problems != null) {
+            ProblemCounts.GAUGES.forEach(
+                    each -> gauge(each.name(), each.description(), each.value().applyAsInt(problems)));
+        }
     }
 
     private void serverMetrics() {

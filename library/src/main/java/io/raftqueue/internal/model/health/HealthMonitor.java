@@ -8,6 +8,7 @@ import io.raftqueue.internal.model.command.ReplicatedQueueStats;
 import io.raftqueue.internal.model.command.StoredMessage;
 import io.raftqueue.internal.model.command.StoredState;
 import io.raftqueue.internal.model.spi.InternalNode;
+import io.raftqueue.internal.model.spi.ProblemCounts;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -98,6 +99,13 @@ public final class HealthMonitor {
                 queues.stream()
                         .flatMap(queue -> report.issuesOf(queue).stream())
                         .toList());
+    }
+
+    /** Counts the problems that {@link #all} returns. */
+    public ProblemCounts count() {
+        List<HealthIssue> all = all();
+        return new ProblemCounts(
+                all.size(), (int) all.stream().filter(HealthIssue::critical).count());
     }
 
     /** Like {@link #all}, but short however many queues there are: see {@link QueueReport#summary}. */

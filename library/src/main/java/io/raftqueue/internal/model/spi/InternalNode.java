@@ -152,6 +152,11 @@ public interface InternalNode extends RaftNode {
     /** Returns what the queues use of the heap, the disk and the waits. */
     NodeLoad load();
 
+    /** Counts the current problems, in time proportional to the number of queues. Returns null unless the node is a member. */
+    default @Nullable ProblemCounts countProblems() {
+        return null;
+    }
+
     /** Returns the few largest tenants of a queue, to name those that have reached a limit. */
     CompletableFuture<List<TenantStats>> largestTenants(String queue);
 

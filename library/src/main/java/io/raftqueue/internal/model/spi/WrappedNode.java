@@ -171,6 +171,11 @@ final class WrappedNode extends ForwardingNode implements InternalNode {
     }
 
     @Override
+    public @Nullable ProblemCounts countProblems() {
+        return inner == null ? null : inner.countProblems();
+    }
+
+    @Override
     public long countMoved(QueueStats source) {
         return inner == null ? InternalNode.super.countMoved(source) : inner.countMoved(source);
     }
