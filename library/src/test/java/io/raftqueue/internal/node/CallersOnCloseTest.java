@@ -28,8 +28,10 @@ class CallersOnCloseTest extends SingleNodeTestBase {
     @Test
     void closeCompletesInFlightTakes() throws Exception {
         queue.send("just in time");
-        CompletableFuture<String> covered = inFlight(this::longPoll);
+        replica.hold();
+        CompletableFuture<String> covered = longPoll();
         CompletableFuture<String> uncovered = longPoll();
+        await().until(() -> replica.heldCommands() == 1);
         replica.release();
         fixture.close();
         assertThat(covered.get(60, TimeUnit.SECONDS)).isEqualTo("just in time");
@@ -51,8 +53,10 @@ class CallersOnCloseTest extends SingleNodeTestBase {
     @Test
     void closingAHandleLetsItsWaiterHaveTheMessageThatIsBeingRemoved() throws Exception {
         queue.send("just in time");
-        CompletableFuture<String> covered = inFlight(this::longPoll);
+        replica.hold();
+        CompletableFuture<String> covered = longPoll();
         CompletableFuture<String> uncovered = longPoll();
+        await().until(() -> replica.heldCommands() == 1);
         queue.close();
         assertThatThrownBy(uncovered::join).hasCauseInstanceOf(ClosedException.class);
         assertThat(covered).isNotDone();

@@ -156,8 +156,10 @@ class WaitingCallersTest extends SingleNodeTestBase {
     @Test
     void messageOfCancelledPollGoesToAWaiter() {
         queue.send("first");
-        CompletableFuture<String> impatient = inFlight(queue::pollAsync);
+        replica.hold();
+        CompletableFuture<String> impatient = queue.pollAsync();
         CompletableFuture<String> patient = longPoll();
+        await().until(() -> replica.heldCommands() == 1);
         impatient.cancel(false);
         replica.release();
         assertThat(patient.join()).isEqualTo("first");
@@ -200,8 +202,10 @@ class WaitingCallersTest extends SingleNodeTestBase {
     @Test
     void lostResponseFailsOnlyItsWaiter() {
         queue.send("perhaps gone");
-        CompletableFuture<String> first = inFlight(this::longPoll);
+        replica.hold();
+        CompletableFuture<String> first = longPoll();
         CompletableFuture<String> second = longPoll();
+        await().until(() -> replica.heldCommands() == 1);
         replica.loseHeld();
         assertThatThrownBy(first::join).hasCauseInstanceOf(OutcomeUnknownException.class);
         replica.release();
