@@ -1,32 +1,22 @@
 package io.raftqueue.http;
 
 import static io.raftqueue.http.RawHttp.assertStatus;
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.QueueSettings;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
-import java.util.stream.IntStream;
-import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Named queues as resources, and their metrics, on a real node. */
+/** Named queues as resources, on a real node. */
 class QueueRoutesTest extends ServedNodeFixture {
     @AfterEach
     void cleanUp() {
@@ -211,84 +201,5 @@ class QueueRoutesTest extends ServedNodeFixture {
     @Test
     void snapshotCanBeRequested() throws IOException {
         assertStatus(204, request("POST /snapshot", ""));
-    }
-
-    /** Sends the target as it was typed, as curl does. */
-    private static String postUnescaped(String target, Charset charset) throws IOException {
-        try (var connection = new RawHttp(http.address())) {
-            connection.write(("POST " + target + " HTTP/1.1\r\nHost: localhost\r\nContent-Length: 2\r\n\r\n{}")
-                    .getBytes(charset));
-            RawHttp.RawResponse response = connection.read();
-            return response.status() + " " + new String(response.body(), UTF_8);
-        }
-    }
-
-    @ParameterizedTest
-    @CsvSource({"Müller,Müller", "auth0|17,auth0|17", "{a^b}<`>,{a^b}<`>", "東京,東京", "ü%C3%BC+%2541%26%2B,üü %41&+"})
-    void aValueArrivesAsItWasTyped(String typed, String group) throws IOException {
-        assertThat(postUnescaped("/queues/q/messages?group=" + typed, UTF_8)).startsWith("201");
-        assertThat(postUnescaped("/queues/q/receive", UTF_8)).contains("\"group\":\"" + group + "\"");
-    }
-
-    @Test
-    void aRefusalHasItsReason() throws IOException {
-        assertThat(postUnescaped("/queues/other/messages?group=Müller", ISO_8859_1))
-                .startsWith("400")
-                .contains("not UTF-8");
-        assertThat(postUnescaped("/queues/Müller/messages", UTF_8))
-                .startsWith("400")
-                .contains("queue name");
-        assertThat(postUnescaped("/queues/other/messages?group=a\033b", UTF_8))
-                .startsWith("400")
-                .contains("%1B");
-        assertThat(postUnescaped("/queues/other/messages?group=a#b", UTF_8))
-                .startsWith("400")
-                .contains("%23");
-    }
-
-    @Test
-    void theSqsProtocolReadsTheSameBytes() throws IOException {
-        node.queue("sqs", String.class).configure(settings -> settings);
-        try (var connection = new RawHttp(http.address())) {
-            connection.write(
-                    "POST /000000000000/sqs?Action=SendMessage&MessageBody=Müller|17 HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n\r\n"
-                            .getBytes(UTF_8));
-            assertThat(connection.read().status()).isEqualTo(200);
-        }
-        assertThat(postUnescaped("/queues/sqs/receive", UTF_8)).contains("\"Müller|17\"");
-    }
-
-    @Test
-    void wholeAndStreamedMetricsAreCompressedOnRequest() throws Exception {
-        for (int queues : new int[] {1, 300}) {
-            IntStream.range(0, queues)
-                    .mapToObj(i -> node.queue("q" + i, String.class).sendAsync("a"))
-                    .toList()
-                    .forEach(CompletableFuture::join);
-
-            HttpResponse<byte[]> plain = scrape("br, gzip;q=0.0");
-            HttpResponse<byte[]> compressed = scrape("br, GZIP; q=0.5");
-
-            assertThat(plain.headers().firstValue("Content-Encoding")).isEmpty();
-            assertThat(compressed.headers().firstValue("Content-Encoding")).hasValue("gzip");
-            assertThat(compressed.body().length).isLessThan(plain.body().length / 3);
-            assertThat(queueSeries(new GZIPInputStream(new ByteArrayInputStream(compressed.body())).readAllBytes()))
-                    .hasSizeGreaterThan(queues)
-                    .isEqualTo(queueSeries(plain.body()));
-        }
-    }
-
-    private HttpResponse<byte[]> scrape(String encodings) throws Exception {
-        var request = HttpRequest.newBuilder(URI.create("http://" + http.address() + "/metrics"))
-                .header("Accept-Encoding", encodings);
-        return HttpClient.newHttpClient().send(request.build(), HttpResponse.BodyHandlers.ofByteArray());
-    }
-
-    private static List<String> queueSeries(byte[] text) {
-        return new String(text, StandardCharsets.UTF_8)
-                .lines()
-                .filter(line -> line.startsWith("raftqueue_queue_"))
-                .map(line -> line.substring(0, line.lastIndexOf(' ')))
-                .toList();
     }
 }

@@ -4,8 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.raftqueue.Delivery;
-import io.raftqueue.Settlement;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.DeliveryCommand;
 import io.raftqueue.internal.model.command.SendingCommand;
@@ -34,16 +32,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests commands whose only server is a proxy that drops, truncates or duplicates traffic. */
 class FlakyProxyTest extends ProxiedNodeFixture {
     private static final Predicate<String> LEASING = applying(DeliveryCommand.Lease.class);
-    private static final Predicate<String> REQUEUEING = applying(DeliveryCommand.Requeue.class);
 
     private static Fault rejectWith(int status) {
         return request -> proxyResponse(status, "no");
-    }
-
-    /** Forwards the request, and responds as if the node were down. */
-    private static String loseResponse(String request) throws IOException {
-        forward(request);
-        return proxyResponse(502, "no");
     }
 
     private static String duplicate(String request) throws IOException {
@@ -67,7 +58,7 @@ class FlakyProxyTest extends ProxiedNodeFixture {
     @ParameterizedTest
     @ValueSource(ints = {1, 40})
     void linesAreStoredOnceDespiteLostResponses(int count) {
-        injectFaults(sending(), FlakyProxyTest::loseResponse, FlakyProxyTest::loseResponse);
+        injectFaults(sending(), ProxiedNodeFixture::loseResponse, ProxiedNodeFixture::loseResponse);
 
         assertLinesStoredOnce(count);
     }
@@ -77,7 +68,7 @@ class FlakyProxyTest extends ProxiedNodeFixture {
     void sendWaitsForCapacity() {
         queue.configure(settings -> settings.maxMessages(1));
         queue.send("in the way");
-        injectFaults(sending(), FlakyProxyTest::loseResponse, request -> {
+        injectFaults(sending(), ProxiedNodeFixture::loseResponse, request -> {
             queue.take();
             return forward(request);
         });
@@ -126,7 +117,7 @@ class FlakyProxyTest extends ProxiedNodeFixture {
     void linesWithLostResponseAreNotReportedAsUnsent(String option) {
         injectFaults(
                 sending(),
-                FlakyProxyTest::loseResponse,
+                ProxiedNodeFixture::loseResponse,
                 rejectWith(404),
                 rejectWith(400),
                 ProxiedNodeFixture::tooLarge);
@@ -144,7 +135,7 @@ class FlakyProxyTest extends ProxiedNodeFixture {
     @ValueSource(strings = {"1", "{\"queue\":\"q\",\"state\":\"ready\",\"id\":\"1\",\"key\":\"k\",\"payload\":1}"})
     void importIsStoredOnceWithoutDeduplicationWindow(String line) {
         queue.configure(settings -> settings.deduplicationWindow(Duration.ZERO));
-        injectFaults(sending(), FlakyProxyTest::loseResponse);
+        injectFaults(sending(), ProxiedNodeFixture::loseResponse);
 
         runWithStdin(List.of(line), "import", "--to=" + name).exitedWith(0);
         assertThat(stored(name)).containsExactly("1");
@@ -182,34 +173,6 @@ class FlakyProxyTest extends ProxiedNodeFixture {
         });
 
         assertLinesStoredOnce(3);
-    }
-
-    @Test
-    void requeueCountsAttemptWithLostResponse() throws InterruptedException {
-        queue.send("a");
-        queue.lease().reject("no");
-        injectFaults(REQUEUEING, FlakyProxyTest::loseResponse);
-
-        assertThat(run("requeue", name).lines()).containsExactly("{\"requeued\":1}");
-    }
-
-    @Test
-    void requeueReportsUnknownOutcome() throws InterruptedException {
-        queue.send("a");
-        queue.lease().reject("no");
-        injectFaults(REQUEUEING, FlakyProxyTest::loseResponse, ProxiedNodeFixture::tooLarge);
-
-        assertThat(run("requeue", name).err()).startsWith("messages may or may not have been requeued");
-        assertThat(stored(name)).containsExactly("a");
-    }
-
-    @Test
-    void requeueOfMissingQueueOrMessageExitsWithThree() {
-        queue.send("a");
-        injectFaults(REQUEUEING, FlakyProxyTest::loseResponse);
-
-        assertThat(run("requeue", name + "-not").exitedWith(3).err()).startsWith("there is no queue");
-        run("requeue", name, "7").exitedWith(3);
     }
 
     @ParameterizedTest
@@ -258,7 +221,7 @@ class FlakyProxyTest extends ProxiedNodeFixture {
     @Test
     void receiveGetsMessageOfLostResponse() {
         queue.send("a");
-        injectFaults(LEASING, FlakyProxyTest::loseResponse);
+        injectFaults(LEASING, ProxiedNodeFixture::loseResponse);
 
         assertThat(run("receive", name, "--body").lines()).containsExactly("a");
     }
@@ -281,7 +244,9 @@ class FlakyProxyTest extends ProxiedNodeFixture {
     void moveReportsUnknownOutcomeOfLastMessage() {
         queue.sendAll(List.of("a", "b"));
         injectFaults(
-                applying(SendingCommand.AckAndSend.class), FlakyProxyTest::loseResponse, ProxiedNodeFixture::tooLarge);
+                applying(SendingCommand.AckAndSend.class),
+                ProxiedNodeFixture::loseResponse,
+                ProxiedNodeFixture::tooLarge);
 
         assertThat(run("move", name, name + "-to", "--max=1").err()).startsWith("0 or 1 messages were moved");
         assertThat(stored(name + "-to")).containsExactly("a");
@@ -331,61 +296,5 @@ class FlakyProxyTest extends ProxiedNodeFixture {
         assertThat(new String(command.join().getErrorStream().readAllBytes(), UTF_8))
                 .containsOnlyOnce("lines 1 to 1 may or may not be stored")
                 .doesNotContain("nothing was sent");
-    }
-
-    /** Acts as a worker that keeps running while more than 1,000 dead letters are requeued. */
-    private void rejectReady() throws InterruptedException {
-        while (queue.size() > 0) {
-            reject(500);
-        }
-    }
-
-    private void reject(int count) throws InterruptedException {
-        List<String> receipts = queue.lease(count, Duration.ZERO).all().stream()
-                .map(Delivery::receipt)
-                .toList();
-        queue.settleAsync(receipts, Settlement.reject(null)).join();
-    }
-
-    /** After an outage, a few of the many dead letters are poison messages. */
-    @Test
-    void allInitialDeadLettersAreRequeued() throws InterruptedException {
-        queue.sendAll(numbers(1_100));
-        rejectReady();
-        injectFaults(REQUEUEING, request -> {
-            String response = forward(request);
-            reject(10);
-            return response;
-        });
-
-        CommandRun requeued = run("requeue", name);
-
-        assertThat(stored().contains("1001099"))
-                .as("the newest is ready after %s", requeued)
-                .isTrue();
-    }
-
-    /** Without a bound, a worker that always fails this fast would keep the command running forever. */
-    @Test
-    void stopsWithErrorIfAllFailAgainImmediately() throws InterruptedException {
-        queue.sendAll(numbers(1_001));
-        rejectReady();
-        Fault allFail = request -> {
-            String response = forward(request);
-            rejectReady();
-            return response;
-        };
-        injectFaults(REQUEUEING, allFail, allFail, allFail, allFail);
-
-        assertThat(run("requeue", name).exitedWith(1).err())
-                .startsWith("4000 messages were requeued, but they fail again immediately");
-    }
-
-    @Test
-    void reportsProgressOnFailure() throws InterruptedException {
-        queue.sendAll(numbers(1_001));
-        rejectReady();
-        injectFaults(REQUEUEING, ProxiedNodeFixture::forward, ProxiedNodeFixture::forbid);
-        assertThat(run("requeue", name).exitedWith(1).err()).startsWith("1000 messages were requeued");
     }
 }

@@ -149,6 +149,12 @@ public abstract class ProxiedNodeFixture extends ServedNodeFixture {
         return "";
     }
 
+    /** Forwards the request, and responds as if the node were down. */
+    static String loseResponse(String request) throws IOException {
+        forward(request);
+        return proxyResponse(502, "no");
+    }
+
     /** Forwards all but the last bytes of the body, then closes the connection to the node. */
     static String truncateRequest(String request) throws IOException {
         return exchange(request.substring(0, request.length() - 3), true);
