@@ -6,8 +6,10 @@ import io.raftqueue.system.harness.ThreeNodeFixture;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
-/** A member restarts even if its command line omits -leader and -paddr, or if the node at -paddr is down. */
+/** A member restarts with the same command line, with one that omits -leader and -paddr, or while the node at -paddr is down. */
 class RestartIT extends ThreeNodeFixture {
 
     @Test
@@ -38,5 +40,20 @@ class RestartIT extends ThreeNodeFixture {
 
         assertThat(cluster.drain(2)).isEqualTo(sent);
         assertThat(cluster.node(1).isAlive() && cluster.node(2).isAlive()).isTrue();
+    }
+
+    /** All nodes have the same -members list. */
+    @Test
+    @DisabledOnOs(OS.WINDOWS)
+    @Tag("slow")
+    void restartsWithSameCommandLines() throws Exception {
+        List<String> sent = cluster.useFixedMembers().startAll().storeMany(50);
+        cluster.killAll();
+
+        for (int i = 2; i >= 0; i--) {
+            cluster.start(i);
+        }
+
+        assertThat(cluster.awaitFormed().drain(1)).isEqualTo(sent);
     }
 }
