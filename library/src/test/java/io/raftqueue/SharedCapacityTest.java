@@ -3,6 +3,7 @@ package io.raftqueue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
+import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.codec.PayloadCodec;
@@ -10,6 +11,7 @@ import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.internal.base.heap.ConnectionUsage;
 import io.raftqueue.internal.model.spi.InternalNode;
 import io.raftqueue.internal.model.spi.NodeLoad;
+import io.raftqueue.simulation.SmallDisk;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.net.URI;
@@ -36,6 +38,10 @@ class SharedCapacityTest {
     Path directory;
 
     private RaftNodeBuilder node() {
+        return node(directory);
+    }
+
+    private static RaftNodeBuilder node(Path directory) {
         return RaftNode.builder()
                 .id("shares")
                 .directory(directory)
@@ -118,6 +124,46 @@ class SharedCapacityTest {
             hooks.send("x", SendOptions.none().key("new"));
             assertThat(hooks.size()).isEqualTo(messages + 1);
         }
+    }
+
+    @Test
+    @Tag("machine")
+    void queueThatHasUsedUpItsShareOfTheDiskIsMarkedEverywhereUntilItIsPurged() throws Exception {
+        try (SmallDisk disk = SmallDisk.mountOrSkip(SmallDisk.Kind.TMPFS, directory.resolve("disk"), 150);
+                RaftNode node = node(disk.mountPoint().resolve("data")).start();
+                HttpAdapter http =
+                        HttpAdapter.builder(node).address("localhost:0").start()) {
+            RaftQueue<byte[]> large = node.queue("large", PayloadCodec.bytes());
+            RaftQueue<String> small = node.queue("small", PayloadCodec.string());
+            small.send("first");
+            await().atMost(WAIT).untilAsserted(() -> {
+                assertThatThrownBy(() -> IntStream.range(0, 2_000).forEach(i -> large.send(new byte[100_000])))
+                        .isInstanceOfSatisfying(
+                                StorageFullException.class,
+                                refusal -> assertThat(refusal.errorCause())
+                                        .isEqualTo(ErrorCause.of(ErrorCode.QUEUE_DISK_FULL, "large")));
+                assertThat(get(http, "/metrics"))
+                        .containsPattern("raftqueue_queue_disk_refused\\{.*\"large\".*} 1\n")
+                        .containsPattern("raftqueue_queue_disk_refused\\{.*\"small\".*} 0\n");
+                assertThat(get(http, "/overview")).containsOnlyOnce("\"diskRefused\":true");
+                assertThat((String[]) attribute("type=Node", "Queues"))
+                        .filteredOn(line -> line.contains("sends refused"))
+                        .singleElement(STRING)
+                        .contains("large");
+                assertThat(problemsOf("large")).contains("lack of disk space");
+                assertThat(problemsOf("small")).doesNotContain("lack of disk space");
+            });
+            small.send("still accepted");
+
+            large.purge();
+
+            await().atMost(WAIT)
+                    .untilAsserted(() -> assertThat(get(http, "/overview")).doesNotContain("diskRefused"));
+        }
+    }
+
+    private static String problemsOf(String queue) throws JMException {
+        return (String) attribute("type=Queue,name=" + queue, "ActiveProblems");
     }
 
     @Test
