@@ -8,6 +8,7 @@ import io.raftqueue.internal.engine.replica.LoggedLines;
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.Resources;
 import io.raftqueue.simulation.SmallDisk;
+import java.io.File;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -62,6 +63,15 @@ class HalfFullFollowerTest {
         return bytes;
     }
 
+    /** A node measures its free space twice a second, and a file system in memory can take far more than its watermark meanwhile. */
+    private void awaitMeasurement(int node) {
+        File disk = disks.get(node).mountPoint().toFile();
+        await().atMost(PATIENCE)
+                .pollDelay(Duration.ZERO)
+                .until(() -> nodes[node].status().figures().get(NodeFigure.DISK_FREE_BYTES.key())
+                        <= disk.getUsableSpace() + MESSAGE_BYTES);
+    }
+
     @Test
     void followerCatchesUpWithoutASecondCopy() throws Exception {
         for (int i = 0; i < nodes.length; i++) {
@@ -74,13 +84,15 @@ class HalfFullFollowerTest {
         }
         assertThat(queue(2, "backlog").size()).isEqualTo(BACKLOG);
         nodes[2].close();
-        // A follower that receives a burst can be full until it has reclaimed space, and then refuses receives too.
-        var retrying = await().atMost(PATIENCE).pollDelay(Duration.ZERO).ignoreException(StorageFullException.class);
         // More than fits beside the backlog, so the others must delete entries that the follower lacks.
         for (int i = BACKLOG; i <= (DISK_MEGABYTES << 20) / MESSAGE_BYTES; i++) {
-            retrying.untilAsserted(() -> queue(0, "traffic").send(message(0)));
-            byte[] taken = retrying.until(() -> queue(0, "traffic").poll(), any -> true);
-            assertThat(taken).isNotNull();
+            await().atMost(PATIENCE)
+                    .pollDelay(Duration.ZERO)
+                    .ignoreException(StorageFullException.class)
+                    .untilAsserted(() -> queue(0, "traffic").send(message(0)));
+            assertThat(queue(0, "traffic").poll()).isNotNull();
+            awaitMeasurement(0);
+            awaitMeasurement(1);
         }
 
         try (var lines = new LoggedLines("io.raftqueue.internal.engine.replica.TransferSpace")) {

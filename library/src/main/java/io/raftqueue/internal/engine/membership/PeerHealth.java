@@ -97,16 +97,22 @@ public final class PeerHealth {
         return member.equals(self) || (s != null && s.isUp(now));
     }
 
-    /** Whether the leader's disk is nearly full, or the voters with free space are not a majority. */
+    /**
+     * Whether the leader's disk is nearly full, or a majority needs a voter whose disk is. A voter that is down stores nothing, so its
+     * space does not count. If the voters that are up are no majority anyway, the disks are not the reason.
+     */
     public boolean storageFull(@Nullable Configuration configuration, @Nullable UUID leader, long now) {
         if (configuration == null) {
             return selfFull;
         }
-        int withSpace = 0;
+        int up = 0;
+        int nearlyFull = 0;
         for (Member m : configuration.voters()) {
-            withSpace += isDiskFull(m.incarnation(), now) ? 0 : 1;
+            up += isUp(m.incarnation(), now) ? 1 : 0;
+            nearlyFull += isDiskFull(m.incarnation(), now) ? 1 : 0;
         }
-        return withSpace < configuration.majority() || (leader != null && isDiskFull(leader, now));
+        int majority = configuration.majority();
+        return (up >= majority && up - nearlyFull < majority) || (leader != null && isDiskFull(leader, now));
     }
 
     /** Returns the names of the members whose disks are nearly full. */

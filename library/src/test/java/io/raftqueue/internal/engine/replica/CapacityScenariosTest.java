@@ -180,6 +180,28 @@ class CapacityScenariosTest {
         assertEveryMemberNames("queue q takes");
     }
 
+    /** Otherwise the sends would fill the follower's disk, and without the follower not even a receive is committed. */
+    @Test
+    void followerBelowItsWatermarkStopsSendsWhileTheMajorityNeedsIt() {
+        useSmallDisks();
+        SimulatedMember nearlyFull = scenario.followers().get(0);
+        SimulatedMember other = scenario.followers().get(1);
+        nearlyFull.disk.capacity(nearlyFull.disk.used() + WATERMARK / 2);
+        scenario.advance(2);
+        assertThat(refusal(new Command.Send("q", body(1_000)))).isNull();
+
+        scenario.nodes.crash(other, false);
+        scenario.advance(5);
+        assertThat(refusal(new Command.Send("q", body(1_000))))
+                .isInstanceOf(StorageFullException.class)
+                .hasMessageContaining("nearly full disks: " + nearlyFull.name);
+        assertThat(apply(new DeliveryCommand.Lease("q", 1, 0, 0, 7))).isInstanceOf(Result.Leased.class);
+
+        scenario.nodes.start(other);
+        scenario.advance(5);
+        assertThat(refusal(new Command.Send("q", body(1_000)))).isNull();
+    }
+
     @Test
     void resultsInFlightStopBeforeTheWatermark() {
         useSmallDisks();
