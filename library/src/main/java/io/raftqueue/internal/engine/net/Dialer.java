@@ -69,8 +69,10 @@ final class Dialer {
     PeerChannel dial(Consumer<PeerChannel> onOpening) throws IOException {
         String tlsFailure = null;
         if (tls != null) {
+            triedTlsAt = System.nanoTime();
+            SocketChannel socket = connect(); // a peer that cannot be reached has not failed at TLS
             try {
-                return connectTls(tls, onOpening, HANDSHAKE_TIMEOUT_MS);
+                return handshake(socket, tls, onOpening, HANDSHAKE_TIMEOUT_MS);
             } catch (OtherTransportException e) {
                 throw e;
             } catch (IOException e) {
@@ -99,8 +101,9 @@ final class Dialer {
     /** Returns a TLS connection to replace a plaintext one, or null if the handshake still fails. */
     @Nullable
     PeerChannel tryUpgrade() {
+        triedTlsAt = System.nanoTime();
         try {
-            return tls == null ? null : connectTls(tls, onOpening -> {}, BRIEF_HANDSHAKE_TIMEOUT_MS);
+            return tls == null ? null : handshake(connect(), tls, onOpening -> {}, BRIEF_HANDSHAKE_TIMEOUT_MS);
         } catch (IOException e) {
             LOG.debug("link to {}: still without TLS: {}", address, e.toString());
             return null;
@@ -108,12 +111,10 @@ final class Dialer {
     }
 
     /**
-     * Connects with TLS and waits for the first keepalive, which proves that the peer accepts this node's certificate.
+     * Starts TLS and waits for the first keepalive, which proves that the peer accepts this node's certificate.
      */
-    private PeerChannel connectTls(NodeTls certificates, Consumer<PeerChannel> onOpening, int millis)
+    private PeerChannel handshake(SocketChannel open, NodeTls certificates, Consumer<PeerChannel> onOpening, int millis)
             throws IOException {
-        triedTlsAt = System.nanoTime();
-        SocketChannel open = connect();
         onOpening.accept(new PeerChannel(open, null, 0));
         try {
             TlsConnection secure = certificates.connect(open.socket(), data, millis);

@@ -2,6 +2,7 @@ package io.raftqueue.internal.engine.net;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.Tls;
@@ -12,6 +13,7 @@ import io.raftqueue.internal.base.wire.ByteParts;
 import io.raftqueue.simulation.TestAuthority;
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -23,6 +25,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -101,6 +104,36 @@ class LinkOverTlsTest {
             assertThat(in.read()).as("the end of the plain connection").isEqualTo(-1);
         }
         assertThat(FramesTest.readText(secure)).isEqualTo("next");
+    }
+
+    @Test
+    void stoppedMemberIsNotBlamedOnTls() throws Exception {
+        var address = new HostPort("localhost", member.getLocalPort());
+        member.close();
+        Path file = shop.member("node03").writeTo(directory.resolve("node03.pem"));
+        try (NodeTls required = NodeTls.ofMember(Tls.pem(file), "node03")) {
+            var dialer = new Dialer(Transport.DIRECT, address, 1, PeerConnections::connect, required, false);
+
+            assertThatThrownBy(() -> dialer.dial(opening -> {}))
+                    .isInstanceOf(ConnectException.class)
+                    .hasMessageNotContaining("TLS");
+        }
+    }
+
+    /** The member may start between two attempts, so a refused connection says nothing about its certificate. */
+    @Test
+    void refusedConnectionIsNoReasonForPlaintext() {
+        var attempts = new AtomicInteger();
+        PeerLink.SocketFactory starting = (to, timeoutMillis) -> {
+            if (attempts.incrementAndGet() == 1) {
+                throw new ConnectException("Connection refused");
+            }
+            return PeerConnections.connect(to, timeoutMillis);
+        };
+        var address = new HostPort(member.getInetAddress().getHostAddress(), member.getLocalPort());
+        var dialer = new Dialer(Transport.DIRECT, address, 1, starting, localTls, false);
+
+        assertThatThrownBy(() -> dialer.dial(opening -> {})).isInstanceOf(ConnectException.class);
     }
 
     /** Members may have moved, so that another one now has this address. */
