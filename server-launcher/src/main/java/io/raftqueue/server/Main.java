@@ -147,11 +147,13 @@ public final class Main {
         return expected.exitCode();
     }
 
+    /** Prints only the synopsis, because the whole help would scroll the message off the screen. */
     private static int usage(String message, CommandLine command) {
         PrintWriter err = command.getErr();
         err.println(message);
         err.println();
-        (command.getCommand() instanceof ServeCommand node ? commandLine(node.environment()) : command).usage(err);
+        err.print(command.getHelp().fullSynopsis());
+        err.println("Run \"" + command.getCommandSpec().qualifiedName() + " -h\" for help.");
         return CommandFailure.USAGE;
     }
 

@@ -287,6 +287,15 @@ class CommandsTest extends ServedNodeFixture {
     }
 
     @ParameterizedTest
+    @CsvSource({"staus, queue -h", "-id=a -leaders, queue -h", "send own x --dely=5s, queue send -h"})
+    void usageErrorIsNotScrolledAwayByTheHelp(String line, String help) {
+        CommandRun result = CommandRun.queue(Map.of(), line.split(" ")).exitedWith(CommandFailure.USAGE);
+
+        assertThat(result.err()).contains("did you mean", "Usage: queue", '"' + help + '"');
+        assertThat(result.err().lines()).hasSizeLessThan(10);
+    }
+
+    @ParameterizedTest
     @CsvSource({
         "receive own --wait=2h, 10m",
         "work own --lease=400d -- true, 12h",
