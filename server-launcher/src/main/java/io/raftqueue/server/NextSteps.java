@@ -2,7 +2,9 @@ package io.raftqueue.server;
 
 import io.raftqueue.internal.base.text.HostPort;
 import io.raftqueue.server.secrets.CertificateDirectory;
+import java.io.File;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -11,7 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** The commands to run after {@code queue certs}, filled in with the node names that it was given. */
+/** The commands to run and the code to write after {@code queue certs}, filled in with the node names that it was given. */
 final class NextSteps {
     private static final int RAFT_PORT = 3001;
     private static final int HTTP_PORT = 3000;
@@ -40,6 +42,39 @@ final class NextSteps {
      * @param nodes the nodes whose certificates were just written
      */
     List<String> of(List<String> nodes) {
+        List<String> lines = forServers(nodes);
+        List<String> added =
+                nodes.stream().filter(node -> !renewed.contains(node)).toList();
+        if (!added.isEmpty()) {
+            lines.addAll(forApplications(added));
+        }
+        return lines;
+    }
+
+    private List<String> forApplications(List<String> added) {
+        var lines = new ArrayList<>(
+                List.of("", "If an application embeds the nodes, give each one's builder its own file:"));
+        for (String node : added) {
+            String id = node.equals(CertificateDirectory.ANY_NODE) ? "" : ".id(\"" + node + "\")";
+            lines.add("  " + id + ".tls(Tls.pem(Path.of(\"" + slashed(directory.file(node)) + "\")))");
+        }
+        lines.add("The builder of a Java client needs only the CA:");
+        lines.add("  .tls(Tls.trust(Path.of(\"" + slashed(directory.ca()) + "\")))");
+        String own = slashed(directory.file(added.get(0)));
+        lines.add("With Spring Boot, a node has these properties with its own file, and a client the first two:");
+        lines.add("  raftqueue.ssl-bundle=queue");
+        lines.add("  spring.ssl.bundle.pem.queue.truststore.certificate=file:" + slashed(directory.ca()));
+        lines.add("  spring.ssl.bundle.pem.queue.keystore.certificate=file:" + own);
+        lines.add("  spring.ssl.bundle.pem.queue.keystore.private-key=file:" + own);
+        return lines;
+    }
+
+    /** A backslash would begin an escape in Java and in properties, and Windows accepts slashes too. */
+    private static String slashed(Path file) {
+        return file.toString().replace(File.separatorChar, '/');
+    }
+
+    private List<String> forServers(List<String> nodes) {
         var lines = new ArrayList<String>();
         List<String> added = new ArrayList<>(nodes);
         added.removeAll(renewed);

@@ -13,6 +13,7 @@ import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.Prerequisites;
 import io.raftqueue.simulation.SystemCommand;
 import java.io.ByteArrayInputStream;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -232,6 +233,23 @@ class CertsCommandTest {
                 .contains(
                         "  queue -id=node03 -raddr=queue3.internal:3001 -paddr=queue1.internal:3000 -haddr=:3000 -tls="
                                 + dir + "/node03.pem -access=access.txt\n");
+    }
+
+    @Test
+    void printsHowAnApplicationUsesTheFiles() {
+        String dir = file("").toString().replace(File.separatorChar, '/');
+
+        assertThat(certs("-cluster=shop", "node01=queue1.internal", "node02=queue2.internal")
+                        .out())
+                .contains(".id(\"node01\").tls(Tls.pem(Path.of(\"" + dir + "/node01.pem\")))")
+                .contains(".id(\"node02\").tls(Tls.pem(Path.of(\"" + dir + "/node02.pem\")))")
+                .contains(".tls(Tls.trust(Path.of(\"" + dir + "/ca.pem\")))")
+                .contains("spring.ssl.bundle.pem.queue.keystore.private-key=file:" + dir + "/node01.pem");
+        assertThat(certs("-cluster=shop", "*=queue.internal").out())
+                .contains("  .tls(Tls.pem(Path.of(\"" + dir + "/any-node.pem\")))");
+        assertThat(certs("-cluster=shop", "node01=queue1.internal").out())
+                .as("a renewal changes no code")
+                .doesNotContain("Tls.");
     }
 
     /** The single-machine cluster from the README. */
