@@ -43,6 +43,7 @@ final class NodeRunner implements NodeListener {
         Shutdown shutdown =
                 Shutdown.onSignal(this::close, unlisted ? Shutdown.TIMEOUT_WITH_HANDOVER : Shutdown.TIMEOUT);
         BufferedConsole.install();
+        LinkageFailures.install();
         try {
             RunningNode started = RunningNode.start(settings, this);
             server = started;
@@ -126,6 +127,7 @@ final class NodeRunner implements NodeListener {
 
     @Override
     public void failed(Throwable cause) {
+        LinkageFailures.haltIfUnlinked(cause);
         for (Throwable t = cause; t != null; t = t.getCause()) {
             if (t instanceof MembershipException rejection) {
                 exitWithError(CommandFailure.oneLine(rejection));

@@ -22,18 +22,21 @@ public final class TestedVersion {
 
     private TestedVersion() {}
 
-    /** Throws an IllegalStateException with the remedy, if the class path has another release, or its IDs are taken. */
+    /** Throws an IllegalStateException with the remedy, if the class path has another release or lacks classes, or its IDs are taken. */
     public static void check() throws IOException {
         check(TestedVersion.class.getClassLoader());
         try {
             MethodHandles.publicLookup().ensureInitialized(RAFT.class);
             MethodHandles.publicLookup().ensureInitialized(ELECTION.class);
         } catch (ExceptionInInitializerError | NoClassDefFoundError | IllegalAccessException e) {
+            // JGroups has no exception type for a taken ID, and a second attempt gets only the text of the first
+            // failure.
+            String reason = String.valueOf(e.getCause() == null ? e : e.getCause());
+            String remedy = reason.contains("is already in")
+                    ? "give the application's own protocols IDs other than 520 and 521, and its headers IDs other than 2000 to 2004 and 3000 to 3007"
+                    : "do not minimize or relocate org.jgroups, which loads its classes by name";
             throw new IllegalStateException(
-                    "jgroups-raft cannot register its classes with JGroups ("
-                            + (e.getCause() == null ? e : e.getCause())
-                            + "): give the application's own protocols IDs other than 520 and 521, and its headers IDs other than 2000 to 2004 and 3000 to 3007",
-                    e);
+                    "jgroups-raft cannot register its classes with JGroups (" + reason + "): " + remedy, e);
         }
     }
 
