@@ -59,7 +59,7 @@ class BackupRouteTest {
         assertThat(response.statusCode()).isEqualTo(200);
         byte[] streamed = response.body().readAllBytes();
         BackupReader.Content content = BackupReader.check(new ByteArrayInputStream(streamed));
-        assertThat(content.messages()).isEqualTo(5);
+        assertThat(content.bodies()).isEqualTo(5);
         assertThat(content.origin().clock()).isNotNull();
         assertThat(content.bytes()).isEqualTo(streamed.length).isGreaterThan(5 << 20);
     }

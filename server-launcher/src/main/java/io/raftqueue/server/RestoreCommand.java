@@ -1,7 +1,6 @@
 package io.raftqueue.server;
 
-import io.raftqueue.internal.engine.log.BackupReader;
-import io.raftqueue.internal.engine.replica.offline.BackupRestore;
+import io.raftqueue.internal.engine.replica.offline.BackupSummary;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.client.terminal.OptionValue;
 import io.raftqueue.server.client.terminal.Progress;
@@ -49,11 +48,11 @@ final class RestoreCommand implements Callable<Integer> {
     @Override
     public @Nullable Integer call() {
         Path target = Path.of(OptionValue.expandHome(directory));
-        BackupReader.Content content;
+        BackupSummary content;
         try (InputStream source =
                         backup.equals("-") ? System.in : Files.newInputStream(Path.of(OptionValue.expandHome(backup)));
                 InputStream stream = new BufferedInputStream(new ProgressStream(source), BUFFER_BYTES)) {
-            content = BackupRestore.restore(stream, target);
+            content = BackupSummary.restore(stream, target);
         } catch (NoSuchFileException e) {
             throw CommandFailure.runtime("there is no file " + backup + ": specify a file written by \"queue backup\"");
         } catch (FileSystemException e) {
@@ -67,8 +66,10 @@ final class RestoreCommand implements Callable<Integer> {
         }
         Instant createdAt = Instant.ofEpochMilli(content.origin().millis()).truncatedTo(ChronoUnit.SECONDS);
         var out = Objects.requireNonNull(spec).commandLine().getOut();
-        out.println(String.format(
-                Locale.ROOT, "%s has %,d messages, as they were at %s", target, content.messages(), createdAt));
+        String messages = content.messages() == null
+                ? "the queues"
+                : String.format(Locale.ROOT, "%,d messages", content.messages());
+        out.println(target + " has " + messages + ", as they were at " + createdAt);
         out.println("start the first node with -dir=" + target + ", and all others with empty directories");
         out.flush();
         return 0;

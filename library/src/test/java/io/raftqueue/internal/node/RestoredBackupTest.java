@@ -11,6 +11,7 @@ import io.raftqueue.SendOptions;
 import io.raftqueue.internal.base.platform.PortableFiles;
 import io.raftqueue.internal.engine.log.CorruptBackupException;
 import io.raftqueue.internal.engine.replica.offline.BackupRestore;
+import io.raftqueue.internal.engine.replica.offline.BackupSummary;
 import io.raftqueue.simulation.TestFiles;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -193,7 +194,7 @@ class RestoredBackupTest extends ClusterTestBase<ClusterFixture> {
         try (var killed = new ClusterFixture(directory, 1)) {
             assertThatThrownBy(() -> killed.bootstrap()).hasMessageContaining("run \"queue restore\" again");
         }
-        assertThat(BackupRestore.restore(new ByteArrayInputStream(bytes.toByteArray()), target)
+        assertThat(BackupSummary.restore(new ByteArrayInputStream(bytes.toByteArray()), target)
                         .messages())
                 .isEqualTo(1);
         try (var restored = new ClusterFixture(directory, 1)) {

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.log;
 
+import io.raftqueue.internal.base.wire.WireWriter.ChunkSink;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.BufferUnderflowException;
@@ -16,10 +17,11 @@ public final class BackupReader {
     /**
      * A summary of a valid backup.
      *
-     * @param messages the number of messages in it, in any state
+     * @param bodies the number of bodies in it. That is not the number of messages, which only the state knows: the log also stores
+     *     error texts and results, and keeps removed messages that lie between others
      * @param bytes its length
      */
-    public record Content(BackupOrigin origin, long messages, long bytes) {}
+    public record Content(BackupOrigin origin, long bodies, long bytes) {}
 
     /** Receives the backup's snapshot: the first frame in chunks, and each later one after it has been verified. */
     interface Sink {
@@ -28,16 +30,23 @@ public final class BackupReader {
 
     private final InputStream in;
     private final Sink sink;
+    private final ChunkSink state;
     private long position;
 
-    private BackupReader(InputStream in, Sink sink) {
+    private BackupReader(InputStream in, Sink sink, ChunkSink state) {
         this.in = in;
         this.sink = sink;
+        this.state = state;
     }
 
     /** Verifies a backup without changing anything. */
     public static Content check(InputStream in) throws IOException {
-        return readAll(in, frame -> {});
+        return check(in, (bytes, count) -> {});
+    }
+
+    /** Like {@link #check(InputStream)}, and passes on the encoded state. */
+    public static Content check(InputStream in, ChunkSink state) throws IOException {
+        return readAll(in, frame -> {}, state);
     }
 
     /**
@@ -47,13 +56,21 @@ public final class BackupReader {
      * @throws NoSpaceException if the disk is full; the log is unchanged
      */
     public static Content restore(InputStream in, SegmentedLog log) throws IOException {
+        return restore(in, log, (bytes, count) -> {});
+    }
+
+    /** Like {@link #restore(InputStream, SegmentedLog)}, and passes on the encoded state. */
+    public static Content restore(InputStream in, SegmentedLog log, ChunkSink state) throws IOException {
         try (IncomingSnapshot snapshot = log.receiveSnapshot()) {
-            Content content = readAll(in, frame -> {
-                long next = snapshot.offset() + frame.length;
-                if (snapshot.write(snapshot.offset(), frame) != next) {
-                    throw noSpace();
-                }
-            });
+            Content content = readAll(
+                    in,
+                    frame -> {
+                        long next = snapshot.offset() + frame.length;
+                        if (snapshot.write(snapshot.offset(), frame) != next) {
+                            throw noSpace();
+                        }
+                    },
+                    state);
             if (!snapshot.complete()) {
                 throw noSpace();
             }
@@ -76,8 +93,8 @@ public final class BackupReader {
      *
      * @throws CorruptBackupException if it is incomplete or corrupt; the caller must discard what the sink received
      */
-    static Content readAll(InputStream in, Sink sink) throws IOException {
-        BackupReader reader = new BackupReader(in, sink);
+    private static Content readAll(InputStream in, Sink sink, ChunkSink state) throws IOException {
+        BackupReader reader = new BackupReader(in, sink, state);
         try {
             return reader.read();
         } catch (SnapshotFrameReader.DamagedFrameException damaged) {
@@ -107,9 +124,9 @@ public final class BackupReader {
         }
         sink.accept(begin);
         TransferredSnapshot snapshot = readFirstFrame();
-        long messages = readMessages(snapshot.messages());
+        long bodies = readMessages(snapshot.messages());
         byte[] last = readFrame();
-        if (ByteBuffer.wrap(payload(last, TransferFormat.END)).getLong() != messages) {
+        if (ByteBuffer.wrap(payload(last, TransferFormat.END)).getLong() != bodies) {
             throw corruption("messages are missing");
         }
         sink.accept(last);
@@ -117,11 +134,12 @@ public final class BackupReader {
         if (in.read() >= 0) {
             throw corruption("it has trailing data");
         }
-        return new Content(origin, messages, end);
+        return new Content(origin, bodies, end);
     }
 
     private TransferredSnapshot readFirstFrame() throws IOException {
-        SnapshotFrameReader frame = new SnapshotFrameReader((bytes, from, count) -> {});
+        SnapshotFrameReader frame = new SnapshotFrameReader(
+                (bytes, from, count) -> state.accept(Arrays.copyOfRange(bytes, from, from + count), count));
         while (true) {
             byte[] chunk = bytes(Math.min(frame.missing(), StateInFile.CHUNK_BYTES));
             frame.read(chunk, 0, chunk.length);

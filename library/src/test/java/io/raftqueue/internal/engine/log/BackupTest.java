@@ -76,7 +76,7 @@ class BackupTest {
         assertThatThrownBy(() -> check(Arrays.copyOf(backup, backup.length + 1)))
                 .hasMessageContaining("has trailing data");
         assertThat(f.log.snapshotIndex()).isZero();
-        assertThat(BackupReader.restore(new ByteArrayInputStream(backup), f.log).messages())
+        assertThat(BackupReader.restore(new ByteArrayInputStream(backup), f.log).bodies())
                 .isEqualTo(4);
     }
 

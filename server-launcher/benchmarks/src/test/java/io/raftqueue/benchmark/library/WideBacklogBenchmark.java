@@ -195,7 +195,7 @@ final class WideBacklogBenchmark {
                 node.backup(out);
             }
             try (InputStream in = Files.newInputStream(backup)) {
-                assertThat(BackupReader.check(in).messages()).isEqualTo(messages());
+                assertThat(BackupReader.check(in).bodies()).isEqualTo(messages());
             }
             report("backup of " + (Files.size(backup) >> 20) + " MiB");
             Files.delete(backup);

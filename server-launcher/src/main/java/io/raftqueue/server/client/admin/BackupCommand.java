@@ -2,8 +2,8 @@ package io.raftqueue.server.client.admin;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.raftqueue.internal.base.platform.PortableFiles;
-import io.raftqueue.internal.engine.log.BackupReader;
 import io.raftqueue.internal.engine.log.CorruptBackupException;
+import io.raftqueue.internal.engine.replica.offline.BackupSummary;
 import io.raftqueue.server.client.ClusterClient;
 import io.raftqueue.server.client.ServerOptions;
 import io.raftqueue.server.client.terminal.CommandFailure;
@@ -39,7 +39,7 @@ import picocli.CommandLine.Parameters;
                 "queue backup [FILE|DIR|-] [--keep=N] [--server=HOST:PORT,...] [--ca=FILE] [--token-file=FILE]",
         description = "Back up a running cluster to a single file for \"queue restore\". The cluster stays "
                 + "available. The file gets its final name only after it is complete, verified and synced "
-                + "to disk.",
+                + "to disk. It can also contain the payloads of messages that were already acknowledged.",
         footer = {
             "",
             "Exit codes: 0 if the backup is complete; 1 if no backup was written (see stderr);",
@@ -102,8 +102,7 @@ public final class BackupCommand implements Callable<Integer> {
         return client.get("/backup").extendTimeout(SNAPSHOT_TIMEOUT).stream();
     }
 
-    private static BackupReader.Content toFile(ClusterClient client, Path file)
-            throws InterruptedException, IOException {
+    private static BackupSummary toFile(ClusterClient client, Path file) throws InterruptedException, IOException {
         try (BackupFile backup = BackupFile.create(file)) {
             fetch(client, backup);
             return backup.publish();
@@ -150,7 +149,7 @@ public final class BackupCommand implements Callable<Integer> {
         }
     }
 
-    private void print(Path file, BackupReader.Content content) {
+    private void print(Path file, BackupSummary content) {
         Output out = options.output();
         Instant created = Instant.ofEpochMilli(content.origin().millis()).truncatedTo(ChronoUnit.SECONDS);
         if (out.isJson()) {
@@ -161,8 +160,9 @@ public final class BackupCommand implements Callable<Integer> {
                     .put("messages", content.messages())
                     .put("bytes", content.bytes()));
         } else {
-            out.line(String.format(
-                    Locale.ROOT, "%s has %,d messages, %,d bytes", file, content.messages(), content.bytes()));
+            String messages =
+                    content.messages() == null ? "" : String.format(Locale.ROOT, "%,d messages, ", content.messages());
+            out.line(String.format(Locale.ROOT, "%s has %s%,d bytes", file, messages, content.bytes()));
         }
     }
 

@@ -3,6 +3,7 @@ package io.raftqueue.server.client.admin;
 import io.raftqueue.internal.base.platform.PortableFiles;
 import io.raftqueue.internal.engine.log.BackupReader;
 import io.raftqueue.internal.engine.log.CorruptBackupException;
+import io.raftqueue.internal.engine.replica.offline.BackupSummary;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.client.terminal.Progress;
 import java.io.BufferedInputStream;
@@ -166,12 +167,12 @@ final class BackupFile implements AutoCloseable {
      * @throws CorruptBackupException if it is not a complete backup; the final name is untouched
      * @throws CommandFailure if the disk fails
      */
-    BackupReader.Content publish() throws CorruptBackupException {
+    BackupSummary publish() throws CorruptBackupException {
         try {
             channel.force(true);
-            BackupReader.Content content;
+            BackupSummary content;
             try (InputStream written = new BufferedInputStream(Files.newInputStream(part), BUFFER_BYTES)) {
-                content = BackupReader.check(written);
+                content = BackupSummary.check(written);
             }
             PortableFiles.rename(part, file);
             PortableFiles.syncDirectory(file.toAbsolutePath().resolveSibling("."));

@@ -2,6 +2,10 @@ package io.raftqueue.server.client.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.RaftNode;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.SendOptions;
+import io.raftqueue.Subscription;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.http.Loopback;
@@ -18,6 +22,7 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -53,8 +58,43 @@ class OperatorCommandsTest extends ServedNodeFixture {
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
                 .isEqualTo("rw-------");
         try (InputStream written = Files.newInputStream(file)) {
-            assertThat(BackupReader.check(written).messages()).isEqualTo(3);
+            assertThat(BackupReader.check(written).bodies()).isEqualTo(3);
         }
+    }
+
+    /** The log keeps the bodies of acknowledged messages that lie between others, and stores error texts like bodies. */
+    @Test
+    void backupAndRestoreCountOnlyTheMessagesOfTheQueues() throws Exception {
+        Path file = directory.resolve("shop.backup");
+        try (RaftNode shop = RaftNode.temporary();
+                HttpAdapter served =
+                        HttpAdapter.builder(shop).address("localhost:0").start()) {
+            RaftQueue<String> jobs = shop.queue("jobs", PayloadCodec.string());
+            jobs.changeSettings(Map.of("lease", "1h"));
+            jobs.sendAll(List.of("dead", "acked", "acked", "leased", "ready"));
+            jobs.send("delayed", SendOptions.none().delay(Duration.ofHours(1)));
+            jobs.lease().reject("invalid");
+            jobs.lease().ack();
+            jobs.lease().ack();
+            assertThat(jobs.lease().payload()).isEqualTo("leased");
+            shop.queue("news", PayloadCodec.string()).addSubscription(Subscription.of("mails"));
+            shop.queue("news", PayloadCodec.string()).addSubscription(Subscription.of("audit"));
+            shop.queue("news", PayloadCodec.string()).send("for both subscribers");
+
+            assertThat(CommandRun.against(served.address(), "backup", file.toString())
+                            .exitedWith(0)
+                            .out())
+                    .contains("\"messages\":6,");
+        }
+
+        assertThat(CommandRun.queue(
+                                Map.of(),
+                                "restore",
+                                file.toString(),
+                                directory.resolve("restored").toString())
+                        .exitedWith(0)
+                        .out())
+                .contains("restored has 6 messages, as they were at ");
     }
 
     @Test

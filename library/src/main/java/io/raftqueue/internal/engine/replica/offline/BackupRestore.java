@@ -1,6 +1,7 @@
 package io.raftqueue.internal.engine.replica.offline;
 
 import io.raftqueue.internal.base.platform.PortableFiles;
+import io.raftqueue.internal.base.wire.WireWriter.ChunkSink;
 import io.raftqueue.internal.engine.log.BackupReader;
 import io.raftqueue.internal.engine.log.DataDirectory;
 import io.raftqueue.internal.engine.log.LogException;
@@ -37,6 +38,11 @@ public final class BackupRestore {
      * @throws IllegalStateException with the cause and the remedy, if the directory cannot be used
      */
     public static BackupReader.Content restore(InputStream backup, Path directory) throws IOException {
+        return restore(backup, directory, (bytes, count) -> {});
+    }
+
+    /** Like {@link #restore(InputStream, Path)}, and passes on the encoded state. */
+    static BackupReader.Content restore(InputStream backup, Path directory, ChunkSink state) throws IOException {
         try (NioDirectory disk = NioDirectory.open(directory)) { // creates it
             if (disk.list().contains(UNFINISHED)) {
                 empty(directory);
@@ -50,7 +56,7 @@ public final class BackupRestore {
         }
         boolean complete = false;
         try {
-            BackupReader.Content content = read(backup, directory);
+            BackupReader.Content content = read(backup, directory, state);
             complete = true;
             return content;
         } catch (LogException e) {
@@ -62,14 +68,14 @@ public final class BackupRestore {
         }
     }
 
-    private static BackupReader.Content read(InputStream backup, Path directory) throws IOException {
+    private static BackupReader.Content read(InputStream backup, Path directory, ChunkSink state) throws IOException {
         NioDirectory disk = NioDirectory.open(directory);
         disk.create(UNFINISHED).close();
         disk.sync();
         BackupReader.Content content;
         try (DataDirectory data = DataDirectory.open(disk, "", UUID::randomUUID)) {
             try (SegmentedLog log = data.openLog(LogOptions.defaults(), CommandCodec::locate, Runnable::run)) {
-                content = BackupReader.restore(backup, log);
+                content = BackupReader.restore(backup, log, state);
             }
             data.beginGeneration(UUID.randomUUID());
             disk.delete(UNFINISHED);
