@@ -67,7 +67,7 @@ class ReadinessTest {
         }
         assertThat(published.status().notReady())
                 .containsExactly(
-                        "the leader sends heartbeats, but does not respond to this node's requests: it is unreachable at its address");
+                        "the leader sends heartbeats, but does not respond to this node's requests: it is unreachable at its address, or cannot commit");
         node.receiveFromLeader(core, new ReadResponse(1, lastReadId(core), 2));
         assertThat(published.status().ready()).isTrue();
     }

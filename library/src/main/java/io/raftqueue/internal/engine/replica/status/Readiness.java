@@ -137,7 +137,7 @@ final class Readiness {
                 : new NotReady(
                         ErrorCode.NO_LEADER,
                         "the leader sends heartbeats, but does not respond to this node's requests: it is "
-                                + "unreachable at its address");
+                                + "unreachable at its address, or cannot commit");
     }
 
     /**
