@@ -48,8 +48,8 @@ public enum NodeFigure {
     DISK_FREE_BYTES("Free bytes on the disk of the data directory: free up space before it falls below "
             + "disk_watermark_bytes"),
     /** Sends are rejected below this number of free bytes; 0 if the check is disabled. */
-    DISK_WATERMARK_BYTES("Bytes that must stay free: with less on the leader or on a majority, sends are rejected; 0 "
-            + "disables the check"),
+    DISK_WATERMARK_BYTES("Bytes that must stay free: with less on the leader or on a voter that the majority "
+            + "needs, sends are rejected; 0 disables the check"),
     /** 1 while sends are rejected because disks are nearly full. */
     SENDS_REFUSED("1 while the cluster rejects sends because disks are nearly full: free up space on the nodes that "
             + "/readyz names"),

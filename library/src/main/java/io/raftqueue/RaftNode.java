@@ -143,7 +143,7 @@ public interface RaftNode extends QueueProvider, AutoCloseable {
     /**
      * Writes an online backup of all queues. It includes every write that any member acknowledged before this call, and
      * the cluster keeps serving requests. The backup is complete only if this method returns normally. {@code queue
-     * restore} creates the first node of a new cluster from it.
+     * restore} creates the first node of a new cluster from it. It can also contain payloads that were already acknowledged.
      *
      * <p>Blocks until everything is written to {@code to}, which is neither buffered nor closed. Until then the node
      * retains the backup's messages on disk. Safe to retry with a new stream.

@@ -265,8 +265,8 @@ public interface NodeMXBean {
     @Description("Bytes free on the disk that holds the data directory")
     long getDiskFreeBytes();
 
-    @Description(
-            "Minimum free bytes: with less on the leader or a majority, sends are rejected; 0 disables " + "the check")
+    @Description("Minimum free bytes: with less on the leader or a voter that the majority needs, sends are rejected;"
+            + " 0 disables the check")
     long getDiskWatermarkBytes();
 
     /**

@@ -45,7 +45,8 @@ record ReportedRedrive(RedriveProgress progress) implements RedriveStatus {
     public @Nullable String reason() {
         return switch (progress.state()) {
             case TARGET_FULL -> "the target queue is full: consume its messages, or raise its limit";
-            case DISK_FULL -> "the leader or a majority of the nodes has a nearly full disk: free some space there";
+            case DISK_FULL ->
+                "the leader, or a voter that the majority needs, has a nearly full disk: free some space there";
             case HEAP_FULL -> "the target queue has used up its share of the heap: " + QueueMetric.HEAP_REMEDY;
             case TARGET_DELETED -> "the target queue was deleted: start another redrive for the remaining messages";
             case ORIGIN_UNKNOWN ->
