@@ -37,11 +37,14 @@ public record BackupSummary(BackupOrigin origin, @Nullable Long messages, long b
         /** A decoded state takes up to this many times the heap of its encoding, with room for the garbage collector. */
         private static final int EXPANSION = 64;
 
+        /** The heap that the command needs whether or not it counts. */
+        private static final long RESERVED_BYTES = 16 << 20;
+
         private final long maxStateBytes;
         private @Nullable ByteArrayOutputStream state = new ByteArrayOutputStream();
 
         Counter(long heapBytes) {
-            this.maxStateBytes = Math.min(heapBytes / EXPANSION, Integer.MAX_VALUE / 2);
+            this.maxStateBytes = Math.min((heapBytes - RESERVED_BYTES) / EXPANSION, Integer.MAX_VALUE / 2);
         }
 
         @Override
