@@ -37,7 +37,7 @@ public interface Clock {
 
     /**
      * Starts a scheduler with one thread. It releases a cancelled task at once. After its shutdown it discards the tasks
-     * that are not due, and new ones. A {@link VirtualMachineError} of a task goes to the uncaught exception handler of
+     * that are not due, and new ones. An {@link Error} of a task goes to the uncaught exception handler of
      * the thread.
      */
     ScheduledExecutorService newScheduler(ThreadFactory threads);

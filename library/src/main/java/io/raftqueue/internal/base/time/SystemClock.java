@@ -35,7 +35,7 @@ final class SystemClock implements Clock {
             @Override
             protected void afterExecute(Runnable task, @Nullable Throwable thrown) {
                 if (task instanceof Future<?> future && future.isDone() && !future.isCancelled()) {
-                    rethrowVirtualMachineError(future);
+                    rethrowError(future);
                 }
             }
         };
@@ -45,11 +45,11 @@ final class SystemClock implements Clock {
         return scheduler;
     }
 
-    private static void rethrowVirtualMachineError(Future<?> done) {
+    private static void rethrowError(Future<?> done) {
         try {
             done.get();
         } catch (ExecutionException e) {
-            if (e.getCause() instanceof VirtualMachineError error) {
+            if (e.getCause() instanceof Error error) {
                 throw error;
             }
         } catch (InterruptedException e) {
