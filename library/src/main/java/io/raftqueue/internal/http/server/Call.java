@@ -421,12 +421,16 @@ public final class Call implements AuthContext {
 
     private static Response unexpected(Throwable failure) {
         Response response = Problem.of(failure);
+        logIfInternal(failure, response);
+        return response;
+    }
+
+    private static void logIfInternal(Throwable failure, Response response) {
         boolean cancelled =
                 failure instanceof CancellationException || failure.getCause() instanceof CancellationException;
         if (response.status() == 500 && !cancelled) {
             LOG.warn("a request failed unexpectedly", failure);
         }
-        return response;
     }
 
     private void handleDisconnect() {
@@ -532,6 +536,7 @@ public final class Call implements AuthContext {
                     .whenComplete((bytes, failure) -> onIoThread(() -> {
                         if (failure != null) {
                             LOG.warn("a response was truncated: {}", failure.toString());
+                            logIfInternal(failure, Problem.of(failure));
                             drop();
                         } else if (bytes.length == 0) {
                             onSent(lingering);

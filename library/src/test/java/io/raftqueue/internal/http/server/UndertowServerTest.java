@@ -7,6 +7,7 @@ import io.raftqueue.http.RawHttp;
 import io.raftqueue.internal.base.access.AccessFile;
 import io.raftqueue.internal.base.access.ClientRole;
 import io.raftqueue.internal.base.access.CurrentAccess;
+import io.raftqueue.internal.engine.replica.LoggedLines;
 import io.raftqueue.internal.http.ErrorFormat;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Response;
@@ -101,6 +102,22 @@ class UndertowServerTest {
 
     private static Route route(Call.Handler handler) {
         return new Route(handler, Permission.PUBLIC, ProblemJson.FORMAT, 0, Set.of());
+    }
+
+    /** The server exits for a class that it cannot load, but only if the error itself is logged. */
+    @Test
+    void failureOfAStreamedResponseIsLoggedWithItsCause() throws IOException {
+        var missing = new NoClassDefFoundError("io/raftqueue/Missing");
+        server = TestServers.start(fixture.node, TestServers.DEFAULT_LIMITS, null, this::addRoutes);
+        nextResponse.complete(
+                Response.of(200, Response.TEXT, new byte[1]).followedBy(() -> CompletableFuture.failedFuture(missing)));
+        try (var log = new LoggedLines(ServerLog.NAME);
+                var connection = new RawHttp(server.address())) {
+            connection.write(WAITING);
+
+            await().until(() -> !log.messages().isEmpty());
+            assertThat(log.causes()).containsExactly(missing);
+        }
     }
 
     /** No account covers a response that has been sent, so its connection must not keep it on the heap. */
