@@ -135,7 +135,7 @@ public final class ClientService implements ClientEndpoint {
         if (cause instanceof CancellationException || (request.isWrite() && !(cause instanceof RaftQueueException))) {
             throw new CompletionException(cause);
         }
-        return responses.rejected(ClientFailure.of(cause));
+        return responses.rejected(Responses.failureOf(cause));
     }
 
     private @Nullable ClientFailure checkCluster(@Nullable UUID expected) {

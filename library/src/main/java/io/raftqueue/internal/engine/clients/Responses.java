@@ -28,9 +28,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Builds a node's responses to clients. Thread-safe. */
 final class Responses {
+    private static final Logger LOG = LoggerFactory.getLogger(Responses.class);
+
     /** Building the node's status is too slow to do for every response. */
     private static final long MAX_INFO_AGE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -46,6 +50,14 @@ final class Responses {
         this.backend = backend;
         this.member = member;
         this.readers = readers;
+    }
+
+    /** Returns what the client is told. A class that cannot be loaded is logged too, because only a restart of this node helps. */
+    static ClientFailure failureOf(Throwable cause) {
+        if (cause instanceof LinkageError) {
+            LOG.error("a client's request failed", cause);
+        }
+        return ClientFailure.of(cause);
     }
 
     private ServerInfo serverInfo() {
@@ -182,7 +194,7 @@ final class Responses {
             Throwable failure = outcomes.failures[i];
             results.add(outcomes.results[i]);
             if (failure != null) {
-                failures.put(i, ClientFailure.of(Causes.unwrap(failure)));
+                failures.put(i, failureOf(Causes.unwrap(failure)));
             } else {
                 changed.add(queues.get(i));
                 if (outcomes.results[i] instanceof Result.Refused && i < outcomes.submitted.size()) {

@@ -79,8 +79,8 @@ public record ClientFailure(
 
     public static ClientFailure of(Throwable failure) {
         Kind kind = Kind.UNAVAILABLE;
-        // A node can run out of memory at any step of a valid request, and a retry under the same numbers is safe.
-        if (failure instanceof OutcomeUnknownException || failure instanceof VirtualMachineError) {
+        // A node can lack memory or a class at any step of a valid request, and a retry under the same numbers is safe.
+        if (failure instanceof OutcomeUnknownException || failure instanceof Error) {
             kind = Kind.UNKNOWN;
         } else if (failure instanceof OverloadedException) {
             kind = Kind.OVERLOADED;

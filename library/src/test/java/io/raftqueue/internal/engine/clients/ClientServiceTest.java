@@ -10,6 +10,7 @@ import io.raftqueue.internal.base.access.ClientRole;
 import io.raftqueue.internal.base.text.ReservedHeaders;
 import io.raftqueue.internal.base.time.ManualClock;
 import io.raftqueue.internal.engine.queue.TestCommands;
+import io.raftqueue.internal.engine.replica.LoggedLines;
 import io.raftqueue.internal.model.command.AckWithResults;
 import io.raftqueue.internal.model.command.ClientCommand;
 import io.raftqueue.internal.model.command.Command;
@@ -600,6 +601,23 @@ class ClientServiceTest {
         submitError = new OutOfMemoryError("Java heap space");
 
         assertRejected(at(0, 0, SEND), Kind.UNKNOWN);
+    }
+
+    /** The request is not at fault, and the server exits only for an error that is logged. */
+    @Test
+    void classThatCannotBeLoadedIsLoggedAndLetsTheClientRetry() {
+        var missing = new NoClassDefFoundError("io/raftqueue/Missing");
+        given(SEND);
+        submitError = missing;
+        unreadable = id -> {
+            throw missing;
+        };
+        try (var log = new LoggedLines(Responses.class)) {
+            assertRejected(at(0, 0, SEND), Kind.UNKNOWN);
+            assertRejected(BROWSE, Kind.UNKNOWN);
+
+            assertThat(log.causes()).containsExactly(missing, missing);
+        }
     }
 
     @Test
