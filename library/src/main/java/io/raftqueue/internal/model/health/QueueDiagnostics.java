@@ -29,6 +29,7 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -55,10 +56,12 @@ import org.slf4j.LoggerFactory;
  * queue's lease if that is longer. They are listed by id, so a hanging one is among them once the earlier ones have ended.
  *
  * <p>A leased message may only be prefetched. So until its own progress changes, both times restart whenever a message that its
- * consumer leased no later ends or advances. The first 1,000 leases are examined for that.
+ * consumer leased no later ends or advances. A job may advance for hours, so that no longer counts once a later lease of the
+ * consumer has ended. An end still does, because several workers may share a name. The first 1,000 leases are examined.
  *
  * <p>Deliveries are reported as failing when at least three failures outnumber the acks of the last minute, or when nothing was
- * acknowledged in that minute or since the last failure, and at least three messages await a retry.
+ * acknowledged in that minute, most of the latest deliveries failed, and at least three messages await a retry. Until
+ * deliveries succeed again, one failure or retry keeps the report.
  */
 final class QueueDiagnostics {
     private static final Logger LOG = LoggerFactory.getLogger(QueueDiagnostics.class);
@@ -124,8 +127,26 @@ final class QueueDiagnostics {
         }
     }
 
-    /** @param seenNanos when it was first sampled, which orders the leases of a consumer */
-    private record Lease(Listed message, long seenNanos, Blocking held) {}
+    /**
+     * @param seenNanos when it was first sampled, which orders the leases of a consumer
+     * @param overtaken whether a later lease of its consumer has ended
+     */
+    private record Lease(Listed message, long seenNanos, Blocking held, boolean overtaken) {
+        Lease with(Blocking next) {
+            return new Lease(message, seenNanos, next, overtaken);
+        }
+
+        /** Takes the ages of its consumer's leases that have just ended, and of those that have just advanced. */
+        Lease after(LongSummaryStatistics ended, LongSummaryStatistics advanced, long now) {
+            long age = now - seenNanos;
+            boolean waited = !held.advanced() && (ended.getMax() >= age || (!overtaken && advanced.getMax() >= age));
+            return new Lease(
+                    message,
+                    seenNanos,
+                    waited ? new Blocking(now, held.progress(), false) : held,
+                    overtaken || ended.getMin() < age);
+        }
+    }
 
     private record Counters(long nanos, long failed, long acked) {}
 
@@ -199,8 +220,11 @@ final class QueueDiagnostics {
         /** When a tenant was last seen waiting for a limit. */
         long throttledNanos;
 
-        /** The counters when the latest failure was noticed. */
-        Counters lastFailure;
+        /** The counters when deliveries were last seen to end. */
+        Counters latest;
+
+        /** Whether at least half of those deliveries succeeded. Their order is unknown. */
+        boolean latestSucceeded;
 
         volatile int nextMoveBytes;
         volatile Diagnosis diagnosis = Diagnosis.HEALTHY;
@@ -208,7 +232,7 @@ final class QueueDiagnostics {
         Observed(QueueStats queue, long now) {
             leasesSampledNanos = now;
             examinedNanos = now - WINDOW.toNanos();
-            lastFailure = new Counters(now, queue.failed(), queue.acked());
+            latest = new Counters(now, queue.failed(), queue.acked());
             // Old failures say nothing about the present, unless nothing has ever succeeded.
             window.add(new Counters(now, queue.acked() == 0 ? 0 : queue.failed(), queue.acked()));
         }
@@ -221,8 +245,9 @@ final class QueueDiagnostics {
         }
 
         void count(QueueStats queue, long now) {
-            if (queue.failed() != lastFailure.failed()) {
-                lastFailure = new Counters(now, queue.failed(), queue.acked());
+            if (queue.failed() != latest.failed() || queue.acked() != latest.acked()) {
+                latestSucceeded = queue.acked() - latest.acked() >= queue.failed() - latest.failed();
+                latest = new Counters(now, queue.failed(), queue.acked());
             }
             if (now - window.getLast().nanos() >= COUNTER_INTERVAL_NANOS) {
                 window.add(new Counters(now, queue.failed(), queue.acked()));
@@ -472,10 +497,10 @@ final class QueueDiagnostics {
         suspects.remove(queue);
     }
 
-    /** Nearly every busy queue has leases, so they are sampled less often than it changes. */
+    /** Nearly every busy queue has leases, so they are sampled less often than it changes, unless a report may have to end. */
     private Diagnosis.@Nullable Hanging findHanging(QueueStats queue, Observed known, long now) {
-        if (queue.leased() > 0 && now - known.leasesSampledNanos < RECHECK_NANOS) {
-            return known.hanging;
+        if (queue.leased() > 0 && known.hanging == null && now - known.leasesSampledNanos < RECHECK_NANOS) {
+            return null;
         }
         known.leasesSampledNanos = now;
         if (queue.leased() == 0) {
@@ -505,24 +530,24 @@ final class QueueDiagnostics {
             leases.put(
                     message.id(),
                     known == null || !known.message().equals(message)
-                            ? new Lease(message, now, Blocking.observe(null, job, now))
-                            : new Lease(message, known.seenNanos(), Blocking.observe(known.held(), job, now)));
+                            ? new Lease(message, now, Blocking.observe(null, job, now), false)
+                            : known.with(Blocking.observe(known.held(), job, now)));
         }
-        // For each consumer, the age of its oldest lease that has ended or advanced.
-        Map<String, Long> changed = new HashMap<>();
+        Map<String, LongSummaryStatistics> ended = new HashMap<>();
+        Map<String, LongSummaryStatistics> advanced = new HashMap<>();
         before.forEach((id, lease) -> {
-            if (!lease.equals(leases.get(id))) {
-                changed.merge(lease.message().consumer(), now - lease.seenNanos(), Math::max);
+            Lease next = leases.get(id);
+            if (!lease.equals(next)) {
+                ages(next != null && next.message().equals(lease.message()) ? advanced : ended, lease)
+                        .accept(now - lease.seenNanos());
             }
         });
-        leases.replaceAll((id, lease) -> !lease.held().advanced()
-                        && changed.getOrDefault(lease.message().consumer(), -1L) >= now - lease.seenNanos()
-                ? new Lease(
-                        lease.message(),
-                        lease.seenNanos(),
-                        new Blocking(now, lease.held().progress(), false))
-                : lease);
+        leases.replaceAll((id, lease) -> lease.after(ages(ended, lease), ages(advanced, lease), now));
         return leases;
+    }
+
+    private static LongSummaryStatistics ages(Map<String, LongSummaryStatistics> byConsumer, Lease lease) {
+        return byConsumer.computeIfAbsent(lease.message().consumer(), unused -> new LongSummaryStatistics());
     }
 
     /** Blocked messages are normal while a group is processed. Returns a blocker that has failed or is slow. */
@@ -575,10 +600,11 @@ final class QueueDiagnostics {
         Counters before = known.window.getFirst();
         long failed = queue.failed() - before.failed();
         long acked = queue.acked() - before.acked();
-        // A report must not end merely because the waiting retries fail again one by one.
-        int minimum = known.diagnosis.failures() == null ? MIN_FAILURES : 1;
-        boolean failing = failed >= minimum && failed > acked;
-        boolean succeeds = acked > 0 || queue.acked() > known.lastFailure.acked();
+        // A report must not end merely because old failures leave the window, or the retries fail again one by one.
+        boolean reported = known.diagnosis.failures() != null;
+        int minimum = reported ? 1 : MIN_FAILURES;
+        boolean failing = failed >= minimum && (failed > acked || (reported && !known.latestSucceeded));
+        boolean succeeds = acked > 0 || known.latestSucceeded;
         if (queue.failed() == 0
                 || queue.depth() + queue.leased() + queue.delayed() == 0
                 || (!failing && (succeeds || queue.delayed() == 0))) {

@@ -56,7 +56,7 @@ class HealthyNodeTest {
 
     /** Any other kind is a false alarm. */
     private static final Map<String, Deadlines> KINDS = Map.of(
-            "handler-hangs", new Deadlines(0, 250, 15),
+            "handler-hangs", new Deadlines(0, 250, 6),
             "nobody-takes", new Deadlines(55, 110, 6),
             "dead-letters", new Deadlines(55, 170, 6),
             "paused", new Deadlines(0, 4, 6),
@@ -323,9 +323,7 @@ class HealthyNodeTest {
                     require(seconds() - beganAt.get(id) >= KINDS.get(kind(id)).earliest(), "is early with " + id);
                     announced.add(id);
                 } else {
-                    // Failures may hover around the acks while the last minute of work, without pauses, still has some.
-                    boolean hovers = kind(id).equals("deliveries-fail") && seconds() - beganAt.get(id) <= 140;
-                    require(hovers || !lasted.containsKey(id), "ends " + id + ", whose cause remains");
+                    require(!lasted.containsKey(id), "ends " + id + ", whose cause remains");
                     announced.remove(id);
                     ended.add(kind(id));
                 }

@@ -246,6 +246,96 @@ class HealthMonitorTest {
         assertThat(changes).containsExactly("+deliveries-fail a", "-deliveries-fail a");
     }
 
+    /** The first failure leaves the last minute before the acks do. */
+    @Test
+    void failuresDoNotEndWithoutASuccess() throws InterruptedException {
+        RaftQueue<String> jobs = queue("jobs");
+        jobs.sendAll(Collections.nCopies(6, "job"));
+        jobs.lease().nack(Duration.ofHours(1), "no database");
+        run(30);
+        jobs.lease().ack();
+        jobs.lease().ack();
+        run(10);
+        jobs.lease().nack(Duration.ofHours(1), "no database");
+        jobs.lease().nack(Duration.ofHours(1), "no database");
+        for (int i = 0; i < 100; i++) {
+            jobs.send("job");
+            run(1);
+        }
+        assertThat(changes).filteredOn(change -> change.contains("fail")).containsExactly("+deliveries-fail jobs");
+    }
+
+    @Test
+    void aFewFailuresInABurstOfSuccessesAreNoProblemOnceTheQueueIsQuiet() throws InterruptedException {
+        RaftQueue<String> jobs = queue("jobs");
+        jobs.sendAll(Collections.nCopies(30, "job"));
+        jobs.lease().nack(Duration.ofHours(1), "no such customer");
+        run(1);
+        jobs.lease().nack(Duration.ofHours(1), "no such customer");
+        jobs.lease().nack(Duration.ofHours(1), "no such customer");
+        for (int i = 0; i < 27; i++) {
+            jobs.lease().ack();
+        }
+        run(100);
+        assertThat(changes).isEmpty();
+    }
+
+    @Test
+    void aHangEndsWithItsLeaseWhileAnotherJobRuns() throws InterruptedException {
+        RaftQueue<String> jobs = queue("jobs");
+        jobs.sendAll(List.of("hangs", "next"));
+        Delivery<String> hanging = leaseForAnHour(jobs);
+        for (int i = 0; i < 100 && changes.isEmpty(); i++) {
+            run(1);
+        }
+        leaseForAnHour(jobs);
+        hanging.ack();
+        run(4);
+        assertThat(changes).containsExactly("+handler-hangs jobs", "-handler-hangs jobs");
+    }
+
+    /** A worker starts its messages in the order of their leases. */
+    @Test
+    void aJobThatWasOvertakenHangsBesideOneThatAdvances() throws InterruptedException {
+        RaftQueue<String> jobs = queue("jobs");
+        jobs.sendAll(List.of("long", "hangs", "short"));
+        Delivery<String> job = leaseForAnHour(jobs);
+        leaseForAnHour(jobs);
+        run(10);
+        Delivery<String> later = leaseForAnHour(jobs);
+        run(10);
+        later.ack();
+        reportProgress(jobs, job, 5);
+        assertThat(changes).containsExactly("+handler-hangs jobs");
+    }
+
+    /** By default, all workers of a process have the same name. */
+    @Test
+    void aQuickWorkerDoesNotMakeThePrefetchOfAnotherLookHung() throws InterruptedException {
+        RaftQueue<String> jobs = queue("jobs");
+        jobs.sendAll(Collections.nCopies(30, "job"));
+        List<Delivery<String>> prefetched = new ArrayList<>();
+        while (prefetched.size() < 15) {
+            prefetched.add(leaseForAnHour(jobs));
+        }
+        for (Delivery<String> job : prefetched) {
+            Delivery<String> other = leaseForAnHour(jobs);
+            run(8);
+            other.ack();
+            job.ack();
+        }
+        assertThat(changes).isEmpty();
+    }
+
+    @Test
+    void consumersAreMissedAfterATenantHasReachedItsRate() throws InterruptedException {
+        queue("a").changeSettings(Map.of("tenantRateLimit", "1/10s"));
+        queue("a").sendAll(List.of("1", "2"), payload -> SendOptions.none().tenant("t"));
+        queue("a").lease().ack();
+        runWithTimers(120);
+        assertThat(changes).contains("+nobody-takes a");
+    }
+
     /** A monitor that reads every MBean asks about each queue separately. */
     @Test
     void aSharedDeadLetterQueueAddsLittleToTheCostOfEachQueue() {
