@@ -10,13 +10,16 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.simulation.Threads;
+import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import javax.management.ObjectName;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -90,6 +93,21 @@ class StalledEngineTest {
         assertThat(queue.browse(10))
                 .singleElement()
                 .satisfies(first -> assertThat(first.payload()).hasSize(1));
+    }
+
+    @Test
+    @Tag("slow")
+    void aLastingStallIsAnnouncedAndSoIsItsEnd() throws Exception {
+        List<String> heard = new CopyOnWriteArrayList<>();
+        ManagementFactory.getPlatformMBeanServer()
+                .addNotificationListener(
+                        new ObjectName("io.raftqueue:type=Node,node=" + node.id()),
+                        (event, unused) -> heard.add(event.getType() + " " + event.getUserData()),
+                        null,
+                        null);
+        await().until(() -> heard.contains("io.raftqueue.problem.began disk-hangs"));
+        resume.countDown();
+        await().until(() -> heard.contains("io.raftqueue.problem.ended disk-hangs"));
     }
 
     @Test
