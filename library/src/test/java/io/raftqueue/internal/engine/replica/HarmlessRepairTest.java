@@ -245,14 +245,15 @@ class HarmlessRepairTest {
         long largeEntry = member.core.log.lastIndex();
         cluster.sendBallast(1);
         member.disk.capacity(member.disk.used() + (400 << 10));
-        garble(member, "event 9.");
+        garble(member, "event 7.");
         scenario.advance(45);
-        garble(member, "event 6."); // the survey has read ahead, and cached, the events after the first damage
+        garble(member, "event 6."); // the only one before the damage, so the survey has not cached it by reading ahead
         assertThat(member.core.log.entry(largeEntry))
                 .as("it evicts the others from the cache")
                 .isNotNull();
         long uid = member.core.state().stats("s0").uid();
         assertThatThrownBy(() -> member.core.log.body(uid, 6)).isInstanceOf(MissingBodiesException.class);
+        assertThat(damage().files()).isOne();
 
         scenario.apply(member, new Command.Take("s0", EVENTS), 2);
         assertThat(member.core.log.body(uid, 6)).asString(ISO_8859_1).contains("event 6.");
