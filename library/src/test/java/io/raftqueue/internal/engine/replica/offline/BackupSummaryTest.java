@@ -56,8 +56,9 @@ class BackupSummaryTest {
             var own = new byte[30][100_000];
             try (InputStream in = Files.newInputStream(Path.of(arguments[0], "backup"))) {
                 BackupSummary.check(in);
+            } finally {
+                Reference.reachabilityFence(own);
             }
-            Reference.reachabilityFence(own);
         }
     }
 
