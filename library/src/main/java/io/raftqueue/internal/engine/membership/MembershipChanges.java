@@ -63,6 +63,7 @@ final class MembershipChanges {
     private final FormatLevels formats;
     private final MemberHeaps heaps;
     private final Predicate<Member> damaged;
+    private final MemberDamage notices;
     private final Voters voters;
     private final VoterChanges automatic;
     private final Map<MembershipTask.Key, MembershipTask> tasks = new LinkedHashMap<>();
@@ -96,6 +97,7 @@ final class MembershipChanges {
             FormatLevels formats,
             MemberHeaps heaps,
             Predicate<Member> damaged,
+            MemberDamage notices,
             Voters voters,
             VoterChanges automatic) {
         this.self = self;
@@ -107,6 +109,7 @@ final class MembershipChanges {
         this.formats = formats;
         this.heaps = heaps;
         this.damaged = damaged;
+        this.notices = notices;
         this.voters = voters;
         this.automatic = automatic;
     }
@@ -498,13 +501,14 @@ final class MembershipChanges {
         return needed ? byStoring.getOrDefault(false, List.of()) : List.of();
     }
 
+    /** In doubt, the target counts as intact and the others do not. */
     private boolean isOnlyIntactVoter(Member target, long now) {
         List<Member> lagging = followersThat(follower -> follower.match() < consensus.commitIndex(), now);
         return current().voters().stream()
-                .filter(voter -> !damaged.test(voter))
                 .filter(voter -> voter.equals(target)
-                        ? !reachability.hasTimedOut(voter, now)
-                        : isReachable(voter, now) && !lagging.contains(voter))
+                        ? (!damaged.test(voter) || notices.mayBeRepaired(voter.incarnation(), now))
+                                && !reachability.hasTimedOut(voter, now)
+                        : !damaged.test(voter) && isReachable(voter, now) && !lagging.contains(voter))
                 .toList()
                 .equals(List.of(target));
     }

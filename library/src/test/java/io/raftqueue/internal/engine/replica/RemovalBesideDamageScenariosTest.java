@@ -138,6 +138,24 @@ class RemovalBesideDamageScenariosTest {
         assertThat(lost).isTrue();
     }
 
+    /** The leader needs a few reports to trust the repair, and must not meanwhile take the voter for dispensable. */
+    @Test
+    void aVoterThatWasRepairedJustBeforeAnOutageIsProtectedWhenItReturns() {
+        start(3);
+        SimulatedMember other = scenario.followers().get(1);
+        damage(leader, follower);
+        BacklogCluster.garble(other, "order 3.");
+        scenario.within(60, other.core::isDamaged);
+        scenario.network = (to, message) -> to == follower || !(message instanceof BodyResponse);
+        scenario.within(60, () -> !follower.core.isDamaged());
+        scenario.nodes.isolate(follower);
+        scenario.advance(4);
+        scenario.nodes.network.heal();
+        scenario.advance(1);
+
+        assertRefused(follower);
+    }
+
     @AfterEach
     void noMemberHasStopped() {
         assertThat(scenario.nodes.violations).isEmpty();
