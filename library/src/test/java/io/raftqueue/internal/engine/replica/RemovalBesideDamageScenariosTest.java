@@ -156,6 +156,78 @@ class RemovalBesideDamageScenariosTest {
         assertRefused(follower);
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2, 3})
+    void aVoterThatWasJustRepairedIsProtected(int seconds) {
+        start(3);
+        SimulatedMember other = scenario.followers().get(1);
+        damage(leader, follower);
+        BacklogCluster.garble(other, "order 3.");
+        scenario.within(60, other.core::isDamaged);
+        scenario.network = (to, message) -> to == follower || !(message instanceof BodyResponse);
+        scenario.within(60, () -> !follower.core.isDamaged());
+        scenario.advance(seconds);
+        assertThat(leader.core.isDamaged() && other.core.isDamaged()).isTrue();
+
+        assertRefused(follower);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 2, 3, 10})
+    void aDamagedVoterThatDiedIsRemoved(int seconds) {
+        start(3);
+        damage(leader, follower, scenario.followers().get(1));
+        scenario.nodes.kill(follower);
+        scenario.advance(seconds);
+
+        assertThat(remove(follower, false)).isCompleted();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 5, 50})
+    void aVoterThatReturnsStillDamagedIsRemoved(int steps) {
+        start(3);
+        damage(leader, follower, scenario.followers().get(1));
+        scenario.nodes.isolate(follower);
+        scenario.advance(4);
+        scenario.nodes.network.heal();
+        scenario.step(steps);
+
+        assertThat(remove(follower, false)).isCompleted();
+    }
+
+    /** A stalled connection delivers what was sent before the outage when the outage ends. */
+    @Test
+    void aNoticeThatAnOutageDelayedDoesNotEndTheProtection() {
+        start(3);
+        SimulatedMember other = scenario.followers().get(1);
+        damage(leader, follower);
+        BacklogCluster.garble(other, "order 3.");
+        scenario.within(60, other.core::isDamaged);
+        var network = scenario.nodes.network;
+        var delayed = new java.util.ArrayList<io.raftqueue.internal.engine.net.PeerMessage.Envelope>();
+        for (int i = 0; i < 1000 && delayed.stream().noneMatch(e -> e.message() instanceof Damaged); i++) {
+            delayed.forEach(e -> network.enqueueMessage(follower.slot, leader.slot, e));
+            delayed.clear();
+            scenario.step();
+            scenario.nodes.advance(i % 7 == 0 ? 20 : 10);
+            while (network.pending(follower.slot, leader.slot)) {
+                delayed.add(network.poll(follower.slot, leader.slot, false));
+            }
+        }
+        assertThat(delayed).anyMatch(e -> e.message() instanceof Damaged);
+        network.cut(follower.slot, leader.slot);
+        scenario.network = (to, message) -> to == follower || !(message instanceof BodyResponse);
+        scenario.within(60, () -> !follower.core.isDamaged());
+        scenario.advance(10);
+        network.heal();
+        delayed.forEach(e -> network.enqueueMessage(follower.slot, leader.slot, e));
+        scenario.advance(1);
+        assertThat(leader.core.isDamaged() && other.core.isDamaged()).isTrue();
+
+        assertRefused(follower);
+    }
+
     @AfterEach
     void noMemberHasStopped() {
         assertThat(scenario.nodes.violations).isEmpty();
