@@ -14,7 +14,7 @@ public final class MemberDamage {
     private static final long REPEAT_NANOS = 3 * MemberReports.INTERVAL_NANOS;
 
     /** @param unconfirmedNanos for how long the member has reported without a notice of its damage */
-    private record Damage(long noticeAt, long heardAt, long unconfirmedNanos) {}
+    private record Damage(long heardAt, long unconfirmedNanos) {}
 
     private final UUID self;
     private final Consensus consensus;
@@ -30,7 +30,7 @@ public final class MemberDamage {
     }
 
     void onDamaged(UUID member, long now) {
-        damaged.put(member, new Damage(now, now, 0));
+        damaged.put(member, new Damage(now, 0));
     }
 
     /**
@@ -41,19 +41,13 @@ public final class MemberDamage {
     void onReport(UUID member, long now) {
         damaged.computeIfPresent(member, (same, before) -> {
             long nanos = before.unconfirmedNanos() + Math.min(now - before.heardAt(), MemberReports.INTERVAL_NANOS);
-            return nanos >= REPEAT_NANOS ? null : new Damage(before.noticeAt(), now, nanos);
+            return nanos >= REPEAT_NANOS ? null : new Damage(now, nanos);
         });
     }
 
     /** Whether another member has said that it lacks bodies, and is not known to be repaired. */
     boolean isDamaged(UUID member) {
         return damaged.containsKey(member);
-    }
-
-    /** Whether a member that still counts as damaged has not said so lately, and so may be repaired. */
-    boolean mayBeRepaired(UUID member, long now) {
-        Damage known = damaged.get(member);
-        return known != null && now - known.noticeAt() >= REPEAT_NANOS;
     }
 
     /** Whether a voter other than this node and the given member lacks bodies. */

@@ -173,7 +173,6 @@ public final class Membership {
                 formats,
                 heaps,
                 this::isDamaged,
-                damage,
                 voters,
                 new VoterChanges(self, consensus, voters, health, reachability, this::sendReport, replica::wallMillis));
         this.rejections = new Rejections(consensus, peers);

@@ -63,7 +63,6 @@ final class MembershipChanges {
     private final FormatLevels formats;
     private final MemberHeaps heaps;
     private final Predicate<Member> damaged;
-    private final MemberDamage notices;
     private final Voters voters;
     private final VoterChanges automatic;
     private final Map<MembershipTask.Key, MembershipTask> tasks = new LinkedHashMap<>();
@@ -97,7 +96,6 @@ final class MembershipChanges {
             FormatLevels formats,
             MemberHeaps heaps,
             Predicate<Member> damaged,
-            MemberDamage notices,
             Voters voters,
             VoterChanges automatic) {
         this.self = self;
@@ -109,7 +107,6 @@ final class MembershipChanges {
         this.formats = formats;
         this.heaps = heaps;
         this.damaged = damaged;
-        this.notices = notices;
         this.voters = voters;
         this.automatic = automatic;
     }
@@ -467,7 +464,7 @@ final class MembershipChanges {
     }
 
     private @Nullable String objectionToRemoving(Member target, long now) {
-        if (isOnlyIntactVoter(target, now)) {
+        if (mayHaveOnlyIntactCopy(target, now)) {
             return target.id()
                     + " may have the only intact copy of some messages, because every other voter has damaged"
                     + " files, lags or is unreachable: wait until one of them is up and repaired, or force the removal and"
@@ -501,16 +498,14 @@ final class MembershipChanges {
         return needed ? byStoring.getOrDefault(false, List.of()) : List.of();
     }
 
-    /** In doubt, the target counts as intact and the others do not. */
-    private boolean isOnlyIntactVoter(Member target, long now) {
+    /** The target's own damage does not matter: it may be repaired by now, or concern other messages. */
+    private boolean mayHaveOnlyIntactCopy(Member target, long now) {
         List<Member> lagging = followersThat(follower -> follower.match() < consensus.commitIndex(), now);
-        return current().voters().stream()
-                .filter(voter -> voter.equals(target)
-                        ? (!damaged.test(voter) || notices.mayBeRepaired(voter.incarnation(), now))
-                                && !reachability.hasTimedOut(voter, now)
-                        : !damaged.test(voter) && isReachable(voter, now) && !lagging.contains(voter))
-                .toList()
-                .equals(List.of(target));
+        return target.voter()
+                && !reachability.hasTimedOut(target, now)
+                && current().without(target.incarnation()).voters().stream()
+                        .noneMatch(
+                                other -> !damaged.test(other) && isReachable(other, now) && !lagging.contains(other));
     }
 
     private List<Member> followersThat(Predicate<FollowerStatus> condition, long now) {

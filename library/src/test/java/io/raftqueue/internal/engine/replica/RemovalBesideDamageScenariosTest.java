@@ -84,11 +84,23 @@ class RemovalBesideDamageScenariosTest {
     }
 
     @Test
-    void aDamagedVoterIsRemovedAlthoughAllAreDamaged() {
+    void aDamagedVoterIsRemovedIfAnUndamagedOneRemains() {
         start(2);
-        damage(leader, follower);
+        damage(follower);
 
         assertThat(remove(follower, false)).isCompleted();
+    }
+
+    /** Each has the only intact copy of what the other one lacks. */
+    @Test
+    void aDamagedVoterStaysWhileAllAreDamaged() {
+        start(2);
+        BacklogCluster.garble(follower, "order 3.");
+        scenario.within(60, follower.core::isDamaged);
+        damage(leader);
+
+        assertRefused(follower);
+        assertThat(remove(follower, true)).isCompleted();
     }
 
     /** The refusal would not bring its copy back, and a dead voter must be replaceable. */
@@ -157,7 +169,7 @@ class RemovalBesideDamageScenariosTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {0, 1, 2, 3})
+    @ValueSource(ints = {0, 2})
     void aVoterThatWasJustRepairedIsProtected(int seconds) {
         start(3);
         SimulatedMember other = scenario.followers().get(1);
@@ -173,7 +185,7 @@ class RemovalBesideDamageScenariosTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {0, 2, 3, 10})
+    @ValueSource(ints = {0, 10})
     void aDamagedVoterThatDiedIsRemoved(int seconds) {
         start(3);
         damage(leader, follower, scenario.followers().get(1));
@@ -181,51 +193,6 @@ class RemovalBesideDamageScenariosTest {
         scenario.advance(seconds);
 
         assertThat(remove(follower, false)).isCompleted();
-    }
-
-    @ParameterizedTest
-    @ValueSource(ints = {0, 5, 50})
-    void aVoterThatReturnsStillDamagedIsRemoved(int steps) {
-        start(3);
-        damage(leader, follower, scenario.followers().get(1));
-        scenario.nodes.isolate(follower);
-        scenario.advance(4);
-        scenario.nodes.network.heal();
-        scenario.step(steps);
-
-        assertThat(remove(follower, false)).isCompleted();
-    }
-
-    /** A stalled connection delivers what was sent before the outage when the outage ends. */
-    @Test
-    void aNoticeThatAnOutageDelayedDoesNotEndTheProtection() {
-        start(3);
-        SimulatedMember other = scenario.followers().get(1);
-        damage(leader, follower);
-        BacklogCluster.garble(other, "order 3.");
-        scenario.within(60, other.core::isDamaged);
-        var network = scenario.nodes.network;
-        var delayed = new java.util.ArrayList<io.raftqueue.internal.engine.net.PeerMessage.Envelope>();
-        for (int i = 0; i < 1000 && delayed.stream().noneMatch(e -> e.message() instanceof Damaged); i++) {
-            delayed.forEach(e -> network.enqueueMessage(follower.slot, leader.slot, e));
-            delayed.clear();
-            scenario.step();
-            scenario.nodes.advance(i % 7 == 0 ? 20 : 10);
-            while (network.pending(follower.slot, leader.slot)) {
-                delayed.add(network.poll(follower.slot, leader.slot, false));
-            }
-        }
-        assertThat(delayed).anyMatch(e -> e.message() instanceof Damaged);
-        network.cut(follower.slot, leader.slot);
-        scenario.network = (to, message) -> to == follower || !(message instanceof BodyResponse);
-        scenario.within(60, () -> !follower.core.isDamaged());
-        scenario.advance(10);
-        network.heal();
-        delayed.forEach(e -> network.enqueueMessage(follower.slot, leader.slot, e));
-        scenario.advance(1);
-        assertThat(leader.core.isDamaged() && other.core.isDamaged()).isTrue();
-
-        assertRefused(follower);
     }
 
     @AfterEach
