@@ -341,7 +341,9 @@ final class SimulatedMember extends NoOpEvents {
                 new HeapBudget(heapBytes)));
         up = true;
         startedAt = nodes.now;
-        segmentsAtStart = disk.list("log-", ".seg");
+        segmentsAtStart = disk.names().stream() // a listing could meet an injected fault
+                .filter(file -> file.startsWith("log-") && file.endsWith(".seg"))
+                .toList();
         startedBefore = true;
         paused = false;
         compared = log.snapshotIndex();
