@@ -106,7 +106,7 @@ class NodeSimulationTest {
     @Test
     @Tag("campaign")
     void outcomesReachTheirEvents() {
-        assertReachesItsEvents(Workload.OUTCOMES, 20);
+        assertReachesItsEvents(Workload.OUTCOMES, 50);
     }
 
     private static void assertReachesItsEvents(Workload workload, int schedules) {
