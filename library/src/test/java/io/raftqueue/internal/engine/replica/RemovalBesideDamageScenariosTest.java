@@ -12,6 +12,7 @@ import io.raftqueue.internal.engine.net.PeerMessage.Damaged;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.MessageBody;
 import java.util.Map;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -153,13 +154,7 @@ class RemovalBesideDamageScenariosTest {
     /** The leader needs a few reports to trust the repair, and must not meanwhile take the voter for dispensable. */
     @Test
     void aVoterThatWasRepairedJustBeforeAnOutageIsProtectedWhenItReturns() {
-        start(3);
-        SimulatedMember other = scenario.followers().get(1);
-        damage(leader, follower);
-        BacklogCluster.garble(other, "order 3.");
-        scenario.within(60, other.core::isDamaged);
-        scenario.network = (to, message) -> to == follower || !(message instanceof BodyResponse);
-        scenario.within(60, () -> !follower.core.isDamaged());
+        repairOnlyTheFollowerOfThreeDamagedVoters();
         scenario.nodes.isolate(follower);
         scenario.advance(4);
         scenario.nodes.network.heal();
@@ -171,6 +166,14 @@ class RemovalBesideDamageScenariosTest {
     @ParameterizedTest
     @ValueSource(ints = {0, 2})
     void aVoterThatWasJustRepairedIsProtected(int seconds) {
+        repairOnlyTheFollowerOfThreeDamagedVoters();
+        scenario.advance(seconds);
+        assertThat(List.of(leader, scenario.followers().get(1))).allMatch(member -> member.core.isDamaged());
+
+        assertRefused(follower);
+    }
+
+    private void repairOnlyTheFollowerOfThreeDamagedVoters() {
         start(3);
         SimulatedMember other = scenario.followers().get(1);
         damage(leader, follower);
@@ -178,10 +181,6 @@ class RemovalBesideDamageScenariosTest {
         scenario.within(60, other.core::isDamaged);
         scenario.network = (to, message) -> to == follower || !(message instanceof BodyResponse);
         scenario.within(60, () -> !follower.core.isDamaged());
-        scenario.advance(seconds);
-        assertThat(leader.core.isDamaged() && other.core.isDamaged()).isTrue();
-
-        assertRefused(follower);
     }
 
     @ParameterizedTest
