@@ -117,7 +117,8 @@ class SnapshotsOnBusyDiskTest {
         PublishedStatus published = new PublishedStatus(new CoreStatusSource(node.core));
         long applied = node.core.state().appliedIndex();
 
-        published.publish(node.core.now() + TimeUnit.SECONDS.toNanos(1), true);
+        published.publish(node.core.now(), true);
+        published.publish(node.core.now() + TimeUnit.SECONDS.toNanos(1), true); // no entry has arrived since
         assertThat(published.status().stats()).containsEntry("state_hash_index", "0");
         node.encodings.remove().run();
         node.raftTasks.removeLast().run();

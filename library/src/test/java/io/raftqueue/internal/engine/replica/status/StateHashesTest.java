@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Test;
 /** How often the replicated state is hashed. */
 @Tag("deterministic")
 class StateHashesTest {
+    private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
     private static final long MINUTE = TimeUnit.MINUTES.toNanos(1);
 
     private final QueueState state = new QueueState();
@@ -20,6 +21,39 @@ class StateHashesTest {
     private final StatusSource source = Proxies.of(
             StatusSource.class,
             (proxy, method, arguments) -> method.getName().equals("state") ? state : (Object) clock);
+
+    /** Publishes the status ten times a second, with or without a new entry each time, and returns the number of hashes. */
+    private int run(StateHashes hashes, long nanos, boolean busy) {
+        int count = 0;
+        for (long end = clock + nanos; clock < end; clock += SECOND / 10) {
+            if (busy) {
+                state.advance(state.appliedIndex() + 1, 0);
+            }
+            long before = hashes.latest().index();
+            hashes.tick(clock);
+            count += hashes.latest().index() == before ? 0 : 1;
+        }
+        return count;
+    }
+
+    @Test
+    void busyMemberHashesTwiceAMinute() {
+        clock = MINUTE;
+
+        assertThat(run(new StateHashes(source), 5 * MINUTE, true)).isEqualTo(10);
+    }
+
+    @Test
+    void lastEntryIsHashedOnceAndAtOnce() {
+        var hashes = new StateHashes(source);
+        clock = MINUTE;
+        run(hashes, 10 * SECOND, true);
+
+        run(hashes, SECOND / 10, false);
+
+        assertThat(hashes.latest()).isEqualTo(new StateHashes.StateHash(100, state.hash()));
+        assertThat(run(hashes, MINUTE, false)).isZero();
+    }
 
     @Test
     void stallDuringAHashDoesNotPostponeTheNextForLong() {
