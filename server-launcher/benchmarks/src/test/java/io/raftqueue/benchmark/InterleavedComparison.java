@@ -13,7 +13,8 @@ public final class InterleavedComparison {
     /** The number of measured rounds. */
     public static final int ROUNDS = Integer.getInteger("benchmark.rounds", 5);
 
-    private static final long WARM_UP_NANOS = TimeUnit.SECONDS.toNanos(Integer.getInteger("benchmark.warm", 60));
+    /** Three JVMs on two cores spend over half of their first minute compiling. */
+    public static final long WARM_UP_NANOS = warmUpNanos(100);
 
     /** Takes each measurement once. */
     public interface Round {
@@ -29,6 +30,11 @@ public final class InterleavedComparison {
     private final Map<String, List<Pair>> samples = new LinkedHashMap<>();
 
     private InterleavedComparison() {}
+
+    /** Returns the duration of {@code -Dbenchmark.warm=SECONDS}. */
+    public static long warmUpNanos(int defaultSeconds) {
+        return TimeUnit.SECONDS.toNanos(Integer.getInteger("benchmark.warm", defaultSeconds));
+    }
 
     /** Runs warm-up rounds and discards their results. */
     public static void warmUp(Round round) throws Exception {

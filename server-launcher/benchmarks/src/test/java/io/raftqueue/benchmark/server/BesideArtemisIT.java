@@ -3,7 +3,6 @@ package io.raftqueue.benchmark.server;
 import io.raftqueue.benchmark.InterleavedComparison;
 import io.raftqueue.benchmark.server.BestPeerTable.Row;
 import io.raftqueue.benchmark.server.EmbeddedQueue.Worker;
-import io.raftqueue.benchmark.server.Workloads.Latency;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -22,14 +21,21 @@ import org.junit.jupiter.api.io.TempDir;
  * makes too few fsyncs, or does not deliver each message exactly once.
  *
  * <p>{@code -Dbenchmark.journals=NIO,UNBUFFERED,AIO} selects journals, and {@code -Dbenchmark.cases=REGEX} rows by their label.
- * Needs Linux and a C compiler.
+ * The p99 needs about {@code -Dbenchmark.millis=10000}, for enough samples. Needs Linux and a C compiler.
  */
 @Tag("benchmark")
 final class BesideArtemisIT {
-    /** Long enough to include the tasks that run every few seconds. Half as much time passes before it. */
+    private static final List<String> SYSTEMS = Stream.concat(
+                    Stream.of(BestPeerTable.OURS), EmbeddedLauncher.ARTEMIS.variants().stream())
+            .toList();
+
+    /** Soon after a start, more than half of the idle CPU time is the JVM's own. */
+    private static final long SETTLING_NANOS = 120 * EmbeddedSystem.NANOS;
+
+    /** Long enough to include the tasks that run every few seconds. */
     private static final long IDLE_NANOS = 8 * EmbeddedSystem.NANOS;
 
-    private static final Row IDLE_CPU = Row.cost("Idle CPU, soon after the start", " %");
+    private static final Row IDLE_CPU = Row.cost("Idle CPU, after " + SETTLING_NANOS / 1e9 + " s", " %");
     private static final Row IDLE_WAKE_UPS = Row.cost("Idle wake-ups", "/s");
     private static final Row P50 = Row.cost("Send to handler, p50", " ms");
     private static final Row P99 = Row.cost("Send to handler, p99", " ms");
@@ -59,28 +65,45 @@ final class BesideArtemisIT {
     void onSlowDisk() throws Exception {
         var table = new BestPeerTable();
         try (var launcher = new EmbeddedLauncher(directory)) {
-            if (isAnySelected(EmbeddedLauncher.START, IDLE_CPU, IDLE_WAKE_UPS)) {
+            if (isAnySelected(EmbeddedLauncher.START)) {
+                compareStartup(launcher, table);
+            }
+            if (isAnySelected(IDLE_CPU, IDLE_WAKE_UPS)) {
                 compareIdle(launcher, table);
             }
             if (isAnySelected(P50, P99) || !RATES.isEmpty()) {
                 compareUnderLoad(launcher, table);
             }
-            launcher.printBesideArtemis(table);
+            launcher.printFsyncTime();
         }
+        table.print("Medians of " + InterleavedComparison.ROUNDS + " rounds", List.of(EmbeddedLauncher.ARTEMIS));
     }
 
     /** Each round starts new JVMs. */
-    private static void compareIdle(EmbeddedLauncher launcher, BestPeerTable table) throws Exception {
+    private static void compareStartup(EmbeddedLauncher launcher, BestPeerTable table) throws IOException {
         for (int round = 0; round < InterleavedComparison.ROUNDS; round++) {
-            measureIdle(launcher.startAll(table), table);
+            launcher.startAll(SYSTEMS, table);
             launcher.killAll();
         }
+    }
+
+    /** All rounds use the same JVMs, each with one waiting handler. */
+    private static void compareIdle(EmbeddedLauncher launcher, BestPeerTable table) throws Exception {
+        List<EmbeddedSystem> systems = launcher.startAll(SYSTEMS, new BestPeerTable());
+        for (EmbeddedSystem system : systems) {
+            system.startWaitingHandler();
+        }
+        TimeUnit.NANOSECONDS.sleep(SETTLING_NANOS);
+        for (int round = 0; round < InterleavedComparison.ROUNDS; round++) {
+            measureIdle(systems, table);
+        }
+        launcher.killAll();
     }
 
     /** All rounds use the same warm JVMs, and each begins with another system. */
     private static void compareUnderLoad(EmbeddedLauncher launcher, BestPeerTable table) throws Exception {
         var discarded = new BestPeerTable();
-        List<EmbeddedSystem> systems = launcher.startAll(discarded);
+        List<EmbeddedSystem> systems = launcher.startAll(SYSTEMS, discarded);
         InterleavedComparison.warmUp(unused -> measureLoad(systems, discarded));
         for (int round = 0; round < InterleavedComparison.ROUNDS; round++) {
             Collections.rotate(systems, 1);
@@ -92,12 +115,8 @@ final class BesideArtemisIT {
         return Stream.of(rows).map(Row::label).anyMatch(Case::isSelected);
     }
 
-    /** Each system has one waiting handler. They idle at the same time, because only their own threads are counted. */
+    /** The systems idle at the same time, because only their own threads are counted. */
     private static void measureIdle(List<EmbeddedSystem> systems, BestPeerTable table) throws Exception {
-        for (EmbeddedSystem system : systems) {
-            system.startWaitingHandler();
-        }
-        TimeUnit.NANOSECONDS.sleep(IDLE_NANOS / 2);
         List<ThreadActivity> before = new ArrayList<>();
         for (EmbeddedSystem system : systems) {
             before.add(new ThreadActivity(system.jvm().pid()));

@@ -2,11 +2,12 @@ package io.raftqueue.benchmark.server;
 
 import static io.raftqueue.benchmark.server.BestPeerTable.OURS;
 
-import io.raftqueue.benchmark.InterleavedComparison;
+import io.raftqueue.benchmark.server.BestPeerTable.Peer;
 import io.raftqueue.benchmark.server.BestPeerTable.Row;
 import io.raftqueue.system.faults.FaultyDisk;
 import io.raftqueue.system.harness.DrivenJvm;
 import io.raftqueue.system.harness.ProcessGroup;
+import io.raftqueue.system.harness.ReleasedJars;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -17,7 +18,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.stream.Stream;
 import org.apache.activemq.artemis.utils.VersionLoader;
 
 /** Starts standalone nodes and embedded Artemis, each in a new JVM and a new directory, on equally slow disks. */
@@ -25,8 +25,7 @@ final class EmbeddedLauncher implements AutoCloseable {
     private static final List<String> JOURNALS = List.of(
             System.getProperty("benchmark.journals", "NIO,UNBUFFERED,AIO").split(","));
 
-    static final List<String> SYSTEMS =
-            Stream.concat(Stream.of(OURS), JOURNALS.stream()).toList();
+    static final Peer ARTEMIS = new Peer("Artemis " + VersionLoader.getVersion().getFullVersion(), JOURNALS);
     static final Duration FSYNC_DELAY = Duration.ofMillis(2);
     static final Row START = Row.cost("JVM start to first ack", " s");
 
@@ -41,9 +40,9 @@ final class EmbeddedLauncher implements AutoCloseable {
     }
 
     /** Starts the systems one after another, and measures how long each takes. */
-    List<EmbeddedSystem> startAll(BestPeerTable table) throws IOException {
+    List<EmbeddedSystem> startAll(List<String> names, BestPeerTable table) throws IOException {
         List<EmbeddedSystem> systems = new ArrayList<>();
-        for (String name : SYSTEMS) {
+        for (String name : names) {
             EmbeddedSystem system = start(name);
             long start = System.nanoTime();
             system.passOneMessage();
@@ -53,7 +52,11 @@ final class EmbeddedLauncher implements AutoCloseable {
         return systems;
     }
 
-    /** Returns as soon as the process exists. */
+    /**
+     * Returns as soon as the process exists.
+     *
+     * @param name {@link BestPeerTable#OURS}, a journal of Artemis, or the commit of a release
+     */
     EmbeddedSystem start(String name) throws IOException {
         Path home = Files.createTempDirectory(directory, name);
         FaultyDisk disk = FaultyDisk.below(home, directory).slowFsync(FSYNC_DELAY);
@@ -64,9 +67,11 @@ final class EmbeddedLauncher implements AutoCloseable {
 
     private DrivenJvm launch(ProcessGroup group, String name) throws IOException {
         String data = group.directory().resolve("data").toString();
-        return name.equals(OURS)
-                ? LoadJvm.start(group, name, LoadJvm.shippedJar(), List.of(), EmbeddedRaftQueue.class, data)
-                : LoadJvm.start(
+        if (!JOURNALS.contains(name)) {
+            Path jar = name.equals(OURS) ? LoadJvm.shippedJar() : ReleasedJars.of(name);
+            return LoadJvm.start(group, name, jar, List.of(), EmbeddedRaftQueue.class, data);
+        }
+        return LoadJvm.start(
                         group,
                         name,
                         LoadJvm.shippedJar(),
@@ -93,10 +98,8 @@ final class EmbeddedLauncher implements AutoCloseable {
         return nanos[nanos.length / 2];
     }
 
-    void printBesideArtemis(BestPeerTable table) {
-        System.out.printf(
-                "Medians of %d rounds; an fsync takes %d us.%n", InterleavedComparison.ROUNDS, fsyncNanos / 1_000);
-        table.print("Artemis " + VersionLoader.getVersion().getFullVersion(), JOURNALS);
+    void printFsyncTime() {
+        System.out.printf("An fsync takes %d us.%n", fsyncNanos / 1_000);
     }
 
     void killAll() {

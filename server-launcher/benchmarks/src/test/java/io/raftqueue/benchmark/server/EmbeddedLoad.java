@@ -5,7 +5,6 @@ import io.raftqueue.benchmark.server.EmbeddedQueue.Worker;
 import io.raftqueue.system.harness.DrivenJvm;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
@@ -114,8 +113,7 @@ final class EmbeddedLoad implements DrivenJvm.Responder {
     }
 
     /**
-     * Sends one message at a time to a waiting handler. Returns the median and the 99th percentile of the nanoseconds from the
-     * call of a send to the start of the handler.
+     * Sends one message at a time to a waiting handler. Returns the {@link Latency}.
      *
      * @param pauseNanos the time after each message, in which its ack completes
      */
@@ -136,8 +134,7 @@ final class EmbeddedLoad implements DrivenJvm.Responder {
         awaitEmpty(queue);
         check(handled.availablePermits() == 0, "a message is repeated");
         latencies.remove(0); // includes the start of the worker
-        Collections.sort(latencies);
-        return latencies.get(latencies.size() / 2) + " " + latencies.get(latencies.size() * 99 / 100);
+        return Latency.of(latencies.stream().mapToLong(Long::longValue)).line();
     }
 
     /** Leaves a handler waiting for the rest of the JVM's life. */

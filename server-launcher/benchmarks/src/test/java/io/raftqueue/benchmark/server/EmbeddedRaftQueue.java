@@ -10,7 +10,7 @@ import java.nio.file.Path;
 import java.util.EnumSet;
 import java.util.function.Consumer;
 
-/** A queue of a node with its defaults, which include JMX. */
+/** A queue of a node or a client with its defaults, which for a node include JMX. */
 final class EmbeddedRaftQueue implements EmbeddedQueue {
     private final RaftQueue<byte[]> queue;
 

@@ -3,7 +3,6 @@ package io.raftqueue.benchmark.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.benchmark.server.EmbeddedQueue.Worker;
-import io.raftqueue.benchmark.server.Workloads.Latency;
 import io.raftqueue.system.faults.FaultyDisk;
 import io.raftqueue.system.harness.DrivenJvm;
 import java.io.IOException;
@@ -67,8 +66,7 @@ record EmbeddedSystem(String name, DrivenJvm jvm, FaultyDisk disk, long fsyncNan
 
     /** Takes twice as long as the other workloads, because a slow disk yields few samples. */
     Latency sendToHandler() throws IOException {
-        long[] nanos = jvm.askForNumbers("latency", 2 * NANOS, TimeUnit.MILLISECONDS.toNanos(1) + 5 * fsyncNanos);
-        return new Latency(nanos[0] / 1e3, nanos[1] / 1e3);
+        return Latency.parse(jvm.ask("latency", 2 * NANOS, TimeUnit.MILLISECONDS.toNanos(1) + 5 * fsyncNanos));
     }
 
     private double perSecond(int mostMessagesPerFsync, Cycle cycle) throws IOException {

@@ -27,7 +27,7 @@ import java.util.function.LongSupplier;
 import java.util.stream.LongStream;
 
 /**
- * An application in the JVM of an embedded system: threads send JSON jobs of 1 KiB with idempotency keys, while handlers complete
+ * An application in a JVM of its own: threads send JSON jobs of 1 KiB with idempotency keys, while handlers complete
  * them. It fails unless every job runs once and is acknowledged.
  */
 final class JobLoad implements DrivenJvm.Responder {
@@ -79,8 +79,8 @@ final class JobLoad implements DrivenJvm.Responder {
     }
 
     /**
-     * Returns the number of jobs, the nanoseconds until all were handled, and the median and the 99th percentile of their
-     * latencies. Paced jobs arrive at random times. A latency counts from when the job was due, so blocked senders hide no pause.
+     * Returns the nanoseconds until all jobs were handled, and their {@link Latency}. Paced jobs arrive at random times. A latency
+     * counts from when the job was due, so blocked senders hide no pause.
      */
     private String run(int perSecond, long nanos) throws Exception {
         long start = System.nanoTime();
@@ -102,8 +102,7 @@ final class JobLoad implements DrivenJvm.Responder {
         }
         long elapsed = awaitBacklog(0, 1) - start;
         EmbeddedLoad.awaitEmpty(queue);
-        long[] sorted = takeSortedLatencies();
-        return sorted.length + " " + elapsed + " " + sorted[sorted.length / 2] + " " + sorted[sorted.length * 99 / 100];
+        return elapsed + " " + takeLatency().line();
     }
 
     private void send(KeyedSender sender, long dueNanos) throws Exception {
@@ -138,10 +137,10 @@ final class JobLoad implements DrivenJvm.Responder {
         handled.incrementAndGet();
     }
 
-    private synchronized long[] takeSortedLatencies() {
-        long[] sorted = latencies.build().sorted().toArray();
+    private synchronized Latency takeLatency() {
+        Latency latency = Latency.of(latencies.build());
         latencies = LongStream.builder();
-        return sorted;
+        return latency;
     }
 
     private long allocatedBytes() {

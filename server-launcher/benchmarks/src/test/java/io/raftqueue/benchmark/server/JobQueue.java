@@ -2,7 +2,7 @@ package io.raftqueue.benchmark.server;
 
 import java.util.function.Consumer;
 
-/** What {@link JobLoad} needs of a compared system that runs in this JVM. */
+/** What {@link JobLoad} needs of a compared system. */
 interface JobQueue {
     /** For one thread at a time. */
     interface KeyedSender {

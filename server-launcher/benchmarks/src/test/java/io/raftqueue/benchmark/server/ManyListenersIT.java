@@ -95,8 +95,8 @@ final class ManyListenersIT {
     }
 
     private static void measure(String route, Workloads system, InterleavedComparison turns) throws Exception {
-        Workloads.Latency many = system.sendToHandler(0, 1_000, HANDLERS, PER_SECOND);
-        Workloads.Latency one = system.sendToHandler(0, 1, HANDLERS, PER_SECOND);
+        Latency many = system.sendToHandler(0, 1_000, HANDLERS, PER_SECOND, Latency.SAMPLES_FOR_P99);
+        Latency one = system.sendToHandler(0, 1, HANDLERS, PER_SECOND, Latency.SAMPLES_FOR_P99);
         turns.addSample("p50 us, 1,000 queues, " + route, many.p50Micros(), one.p50Micros());
         turns.addSample("p99 us, 1,000 queues, " + route, many.p99Micros(), one.p99Micros());
     }

@@ -40,9 +40,6 @@ final class Workloads implements AutoCloseable {
     /** A producer and a worker do not share a client. */
     private record Clients(BrokerClient producer, BrokerClient worker) {}
 
-    /** The time from the call of a send to the start of its handler. */
-    record Latency(double p50Micros, double p99Micros) {}
-
     private final int port;
     private final BrokerClient.Factory factory;
     private final Map<Integer, Clients> byDelay = new HashMap<>();
@@ -197,6 +194,15 @@ final class Workloads implements AutoCloseable {
 
     /** Sends at a fixed rate to the queues in turn. */
     Latency sendToHandler(int delayMillis, int queueCount, Handlers handlers, int perSecond) throws Exception {
+        return sendToHandler(delayMillis, queueCount, handlers, perSecond, 1);
+    }
+
+    /** Lasts longer than the other workloads if that is needed for this many samples. */
+    Latency sendToHandler(int delayMillis, int queueCount, Handlers handlers, int perSecond, int minSamples)
+            throws Exception {
+        long interval = TimeUnit.SECONDS.toNanos(1) / perSecond;
+        long leadIn = LEAD_IN_NANOS / interval;
+        long count = leadIn + Math.max(minSamples, NANOS / interval);
         List<String> queues = queues(queueCount, delayMillis);
         Clients clients = clients(delayMillis);
         BlockingQueue<Long> handled = new LinkedBlockingQueue<>();
@@ -213,10 +219,8 @@ final class Workloads implements AutoCloseable {
             }
             List<CompletableFuture<?>> sends = new ArrayList<>();
             long start = System.nanoTime();
-            for (long due = start;
-                    due < start + LEAD_IN_NANOS + NANOS;
-                    due += TimeUnit.SECONDS.toNanos(1) / perSecond) {
-                FaultProxy.parkUntil(due);
+            while (sends.size() < count) {
+                FaultProxy.parkUntil(start + sends.size() * interval);
                 sends.add(clients.producer()
                         .send(
                                 inTurn(queues, sends.size()),
@@ -233,11 +237,7 @@ final class Workloads implements AutoCloseable {
             }
         }
         purge();
-        List<Long> sorted = latencies.stream()
-                .skip(LEAD_IN_NANOS * perSecond / TimeUnit.SECONDS.toNanos(1))
-                .sorted()
-                .toList();
-        return new Latency(sorted.get(sorted.size() / 2) / 1e3, sorted.get(sorted.size() * 99 / 100) / 1e3);
+        return Latency.of(latencies.stream().skip(leadIn).mapToLong(Long::longValue));
     }
 
     @Override
