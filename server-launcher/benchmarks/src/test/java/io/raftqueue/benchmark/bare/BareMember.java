@@ -29,7 +29,8 @@ public final class BareMember {
         Batcher log = BareLog.start(
                 file,
                 count -> leader.join()
-                        .write(List.of(ByteBuffer.allocate(Long.BYTES).putLong(count).array())));
+                        .write(List.of(
+                                ByteBuffer.allocate(Long.BYTES).putLong(count).array())));
         return listen(link -> {
             leader.complete(link);
             link.startReader(log::add);
@@ -58,7 +59,8 @@ public final class BareMember {
         Link link = Link.connect(port);
         Batcher requests = link.startWriter();
         Queue<Runnable> uncommitted = new ConcurrentLinkedQueue<>();
-        // Responses may overtake each other. But bodies are committed in order, so each response proves the oldest one's commit.
+        // Responses may overtake each other. But bodies are committed in order, so each response proves the oldest
+        // one's commit.
         link.startReader(body -> uncommitted.remove().run());
         return (body, onCommit) -> {
             synchronized (uncommitted) {

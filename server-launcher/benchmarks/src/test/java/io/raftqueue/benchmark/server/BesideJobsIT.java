@@ -150,7 +150,8 @@ final class BesideJobsIT {
         EmbeddedSystem system = launcher.start(name);
         measure(
                 name,
-                new JobApplication(system.jvm(), system.disk(), List.of(system.jvm().pid())),
+                new JobApplication(
+                        system.jvm(), system.disk(), List.of(system.jvm().pid())),
                 ONE_NODE_WARM_UP_NANOS);
         launcher.killAll();
     }
@@ -227,8 +228,14 @@ final class BesideJobsIT {
     }
 
     private static void addLatency(BestPeerTable table, String prefix, String name, Phase phase) {
-        table.add(Row.cost(prefix + "send to handler, p50", " ms"), name, phase.latency().p50Micros() / 1e3);
-        table.add(Row.cost(prefix + "send to handler, p99", " ms"), name, phase.latency().p99Micros() / 1e3);
+        table.add(
+                Row.cost(prefix + "send to handler, p50", " ms"),
+                name,
+                phase.latency().p50Micros() / 1e3);
+        table.add(
+                Row.cost(prefix + "send to handler, p99", " ms"),
+                name,
+                phase.latency().p99Micros() / 1e3);
     }
 
     private void print(String title, List<Peer> peers) {

@@ -133,7 +133,8 @@ final class BesideRabbitIT {
         Map<String, String> disk = slowDisks();
         try (var rabbit = startRabbit(disk);
                 var theirs = rabbit == null ? null : new Workloads(rabbit.leaderPort(), RabbitClient::new);
-                var ours = new EmbeddedCluster(directory.resolve("ours"), LoadJvm.shippedJar(), disk, /* tls= */ false)) {
+                var ours =
+                        new EmbeddedCluster(directory.resolve("ours"), LoadJvm.shippedJar(), disk, /* tls= */ false)) {
             InterleavedComparison.warmUp(turns -> measureInMembers(cases, ours, null, turns));
             InterleavedComparison.compareWith(nameOf(rabbit), turns -> measureInMembers(cases, ours, theirs, turns));
         }

@@ -47,8 +47,15 @@ final class EmbeddedCluster implements AutoCloseable {
                 .mapToObj(i -> "node" + i + "=127.0.0.1:" + ports.get(i))
                 .collect(Collectors.joining(","));
         for (int i = 0; i < SIZE; i++) {
-            members.add(
-                    LoadJvm.start(processes, "node" + i, jar, List.of(), EmbeddedCluster.class, "node" + i, addresses, Boolean.toString(tls)));
+            members.add(LoadJvm.start(
+                    processes,
+                    "node" + i,
+                    jar,
+                    List.of(),
+                    EmbeddedCluster.class,
+                    "node" + i,
+                    addresses,
+                    Boolean.toString(tls)));
         }
     }
 
@@ -65,7 +72,8 @@ final class EmbeddedCluster implements AutoCloseable {
         DrivenJvm.serve(() -> startMember(arguments[0], arguments[1].split(","), Boolean.parseBoolean(arguments[2])));
     }
 
-    private static DrivenJvm.Responder startMember(String id, String[] addresses, boolean tls) throws InterruptedException {
+    private static DrivenJvm.Responder startMember(String id, String[] addresses, boolean tls)
+            throws InterruptedException {
         var builder = RaftNode.builder().id(id).directory(Path.of(id)).members(addresses);
         RaftNode node = (tls ? builder.tls(Tls.pem(Path.of(id + ".pem"))) : builder).start();
         node.awaitReady(Duration.ofMinutes(1));
@@ -75,7 +83,8 @@ final class EmbeddedCluster implements AutoCloseable {
         var load = new EmbeddedLoad(new EmbeddedRaftQueue(node.queue("jobs", PayloadCodec.bytes())));
         return request -> switch (request) {
             case ROLE_REQUEST -> node.status().role().name();
-            case HTTP_REQUEST -> HttpAdapter.builder(node).address("127.0.0.1:0").start().address();
+            case HTTP_REQUEST ->
+                HttpAdapter.builder(node).address("127.0.0.1:0").start().address();
             default -> byLabel.containsKey(request) ? byLabel.get(request).of(workloads) : load.respondTo(request);
         };
     }
@@ -112,7 +121,9 @@ final class EmbeddedCluster implements AutoCloseable {
     }
 
     List<Long> pids() {
-        return Stream.concat(members.stream(), clients.stream()).map(DrivenJvm::pid).toList();
+        return Stream.concat(members.stream(), clients.stream())
+                .map(DrivenJvm::pid)
+                .toList();
     }
 
     private static Role roleOf(DrivenJvm member) throws IOException {

@@ -72,14 +72,14 @@ final class EmbeddedLauncher implements AutoCloseable {
             return LoadJvm.start(group, name, jar, List.of(), EmbeddedRaftQueue.class, data);
         }
         return LoadJvm.start(
-                        group,
-                        name,
-                        LoadJvm.shippedJar(),
-                        List.of("-Djava.library.path=" + directory),
-                        EmbeddedArtemis.class,
-                        data,
-                        name,
-                        Long.toString(fsyncNanos));
+                group,
+                name,
+                LoadJvm.shippedJar(),
+                List.of("-Djava.library.path=" + directory),
+                EmbeddedArtemis.class,
+                data,
+                name,
+                Long.toString(fsyncNanos));
     }
 
     /** Times writes of one block into a preallocated file, as a journal makes them. */
