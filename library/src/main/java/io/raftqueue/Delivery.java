@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A delivery can be settled from any thread and, with its {@link #receipt()}, on any member. This still works after
  * the lease has expired, until the message is redelivered. Settling is safe to retry if the response was lost. If the
- * message was already redelivered, dead-lettered or removed, the settling methods throw {@link StaleDeliveryException}
- * and change nothing.
+ * message was already released, redelivered, dead-lettered or removed, the settling methods throw
+ * {@link StaleDeliveryException} and change nothing.
  *
  * @param <T> the payload type
  */

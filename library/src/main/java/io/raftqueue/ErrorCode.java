@@ -42,7 +42,7 @@ public enum ErrorCode {
     TOO_LARGE,
     /** The idempotency key, or the acknowledgement, was used with other content. */
     KEY_REUSED,
-    /** The message was redelivered, dead-lettered or removed. */
+    /** The message was released, redelivered, dead-lettered or removed. */
     STALE_DELIVERY,
     /** The message was cancelled while it was leased. */
     CANCELLED,

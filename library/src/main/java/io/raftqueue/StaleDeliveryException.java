@@ -1,9 +1,9 @@
 package io.raftqueue;
 
 /**
- * Thrown when settling a delivery whose lease has expired and whose message has since been redelivered, dead-lettered
- * or removed. Nothing was changed. If another consumer now holds the message, it may be processed twice.
- * {@link Delivery#progress(Object)} also throws it for a cancelled message, with {@link ErrorCode#CANCELLED}.
+ * Thrown when settling a delivery whose lease has ended and whose message has since been released, redelivered,
+ * dead-lettered or removed. Nothing was changed. If another consumer now holds the message, it may be processed
+ * twice. {@link Delivery#progress(Object)} also throws it for a cancelled message, with {@link ErrorCode#CANCELLED}.
  */
 public final class StaleDeliveryException extends RaftQueueException {
     private static final long serialVersionUID = 1L;

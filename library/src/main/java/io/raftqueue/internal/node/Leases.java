@@ -511,8 +511,8 @@ final class Leases<T> implements WorkSource<T> {
         return new StaleDeliveryException(
                 ErrorCause.of(ErrorCode.STALE_DELIVERY, queue.name()),
                 "nothing was done for message " + id + " of queue " + queue.name()
-                        + ": its lease ended, and it has since been redelivered, dead-lettered or removed, so it "
-                        + "may be processed twice. Extend the lease during processing, or configure a longer one");
+                        + ": its lease ended, and it has since been released, redelivered, dead-lettered or removed, so "
+                        + "it may be processed twice. Extend the lease during processing, or configure a longer one");
     }
 
     private final class Batch implements Deliveries<T> {
