@@ -46,8 +46,8 @@ class SourceMutantsTest {
                 "node.PutBackTest#cancelledTakeRestoresThePosition",
                 change(
                         "node/fetch/WaitingCallers",
-                        "inTransit.putBack(messages, outside); // no caller",
-                        "messages.size(); // no caller")),
+                        "inTransit.putBack(messages.subList(from, messages.size()), outside);",
+                        "")),
         A_CANCELLED_FUTURE_GETS_ITS_MESSAGE(
                 "node.PutBackTest#cancelledTakeRestoresThePosition",
                 change("node/fetch/Caller", "onWithdraw.run();", ""),
@@ -55,10 +55,7 @@ class SourceMutantsTest {
                 change("node/fetch/MessagesInTransit", "callers.leave(caller);", "")),
         FETCH_OVERTAKES_RETURNED_MESSAGES(
                 "node.PutBackTest#nextPollDoesNotOvertakeAReturningMessage",
-                change(
-                        "node/fetch/WaitingCallers",
-                        "return !paused && fetches.cancelled == 0 && waitQueue",
-                        "return !paused && waitQueue")),
+                change("node/fetch/WaitingCallers", "!line.isEmpty() && !fetches.mayReturnSurplus()", "!line.isEmpty()")),
         LEADERLESS_TAKE_FAILS_WAITERS(
                 "node.WaitingCallersTest#waitersOutliveATimeWithoutALeader",
                 change(

@@ -213,12 +213,12 @@ class WaitingCallersTest extends SingleNodeTestBase {
     }
 
     @Test
-    void laterWaiterSurvivesALostTake() {
-        queue.sendAll(List.of("first", "second"));
+    void laterWaiterSurvivesTheLostTakeOfACancelledOne() {
+        queue.send("first");
         replica.hold();
         CompletableFuture<String> early = longPoll();
         CompletableFuture<String> late = longPoll();
-        await().until(() -> replica.heldCommands() == 2);
+        await().until(() -> replica.heldCommands() == 1);
         early.cancel(false);
         replica.loseHeld();
         replica.release();

@@ -26,6 +26,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("deterministic")
 class OverlappingFetchesTest {
     private static final long MINUTE = TimeUnit.MINUTES.toNanos(1);
+    private static final String UNKNOWN = "OutcomeUnknownException";
 
     private final ManualClock clock = new ManualClock(0);
     private final SteppedReplica replica = new SteppedReplica(clock);
@@ -77,15 +78,34 @@ class OverlappingFetchesTest {
     }
 
     @Test
-    void aCallerThatTheLaterFetchCannotServeEndsAtOnceOnClose() {
+    void theLaterFetchServesTheEarlierCallerFirst() {
+        emptyTheFirstFetch(MINUTE, 1, 1);
+        replica.commitRemote(send(3));
+        applyNext();
+        assertThat(replica.uncommitted()).as("only the take of the later caller").isEqualTo(1);
+        replica.commit();
+        applyNext();
+        assertThat(outcomes()).containsExactly("1 messages", "pending");
+        replica.commit();
+        applyNext();
+        assertThat(outcomes()).containsExactly("1 messages", "1 messages");
+    }
+
+    @Test
+    void closeEndsTheLineAtOnceAndLetsAFetchServeItsCaller() {
         emptyTheFirstFetch(MINUTE, 1, 1);
         consumers.stop(() -> new ClosedException("closed"));
-        assertThat(outcome(1)).isInstanceOf(ClosedException.class);
+        assertThat(outcomes()).containsExactly("ClosedException", "pending");
+        replica.commitRemote(send(1));
+        replica.commit();
+        applyNext();
+        applyNext();
+        assertThat(outcomes()).containsExactly("ClosedException", "1 messages");
     }
 
     @ParameterizedTest
-    @CsvSource({"1, false", "2, false", "1, true"})
-    void allCallersThatAnOverdueAndThenLostTakeWouldHaveServedAreTold(int waitMinutes, boolean closes) {
+    @CsvSource({"1, false, 0 messages", "2, false, 0 messages", "1, true, ClosedException"})
+    void onlyTheCallerOfAnOverdueAndThenLostTakeIsTold(int waitMinutes, boolean closes, String first) {
         emptyTheFirstFetch(waitMinutes * MINUTE, 1, 3);
         if (closes) {
             consumers.stop(() -> new ClosedException("closed"));
@@ -95,18 +115,22 @@ class OverlappingFetchesTest {
         clock.advance(Duration.ofMinutes(1));
         confirmReads();
         replica.loseResponses();
-        assertThat(List.of(outcome(0), outcome(1))).hasOnlyElementsOfType(OutcomeUnknownException.class);
+        assertThat(outcomes()).containsExactly(first, UNKNOWN);
     }
 
     @ParameterizedTest
-    @CsvSource({"1", "2"})
-    void anOverdueBatchTakeDoesNotStopLaterTakes(int waitMinutes) {
-        emptyTheFirstFetch(waitMinutes * MINUTE, 1, 3);
+    @CsvSource({"true, " + UNKNOWN, "false, 3 messages"})
+    void callersAroundAnOverdueTakeAreServedOnceItEnds(boolean lost, String own) {
+        emptyTheFirstFetch(2 * MINUTE, 1, 3);
         commitAndTimeOut();
         enter(FetchMode.TAKE, 1, MINUTE);
         replica.commitRemote(send(5));
         replica.applyNext();
-        assertThat(replica.canCommit()).as("a new take").isTrue();
+        if (lost) {
+            replica.loseResponses();
+        }
+        completeCommands();
+        assertThat(outcomes()).containsExactly("1 messages", own, "1 messages");
     }
 
     @Test
@@ -118,8 +142,8 @@ class OverlappingFetchesTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"4, OutcomeUnknownException", "5, pending"})
-    void aCallerWhoseTakeOvertookALostOneFailsUnlessItWasEmpty(int takenByOthers, String expected) {
+    @CsvSource({"4, 1 messages", "5, pending"})
+    void aTakeThatOvertookALostOneServesItsCallerAfterwards(int takenByOthers, String expected) {
         overdueTake(1);
         enter(FetchMode.TAKE, 1, MINUTE);
         replica.commitRemote(new Command.Take("orders", takenByOthers, 0));
@@ -127,19 +151,19 @@ class OverlappingFetchesTest {
         replica.commit();
         replica.applyNext();
         replica.respond(3);
-        callers.get(0).cancel(false); // unless that take has served it
+        assertThat(outcomes()).containsExactly("pending", "pending");
         replica.loseResponses();
-        assertThat(outcome(1)).asString().contains(expected);
+        assertThat(outcomes()).containsExactly(UNKNOWN, expected);
     }
 
     @Test
-    void aLostTakeIsReportedAlthoughTheTakeOfTheFirstCallerWasEmpty() {
+    void aLostTakeIsReportedToItsCallerAlthoughLaterTakesHaveResponded() {
         overdueTake(1);
         IntStream.range(0, 3).forEach(i -> enter(FetchMode.TAKE, 1, MINUTE)); // the last two share a take
         replica.commitRemote(new Command.Take("orders", 5, 0));
         replica.commit(); // empty
         replica.commitRemote(send(1));
-        replica.commit(); // serves the caller of the overdue take
+        replica.commit(); // serves the caller of the empty take
         while (replica.canApply()) {
             replica.applyNext();
         }
@@ -147,32 +171,48 @@ class OverlappingFetchesTest {
             replica.respond(1);
         }
         replica.loseResponses();
-        assertThat(outcome(0)).isEqualTo("1 messages");
-        assertThat(outcome(2)).isInstanceOf(OutcomeUnknownException.class);
+        assertThat(outcomes()).containsExactly(UNKNOWN, "1 messages", "pending", "pending");
     }
 
     @Test
-    void furtherCallersOfLostBatchTakesKeepWaitingButCannotEndEmpty() {
+    void lostBatchTakesOfCancelledCallersAffectNobodyElse() {
         IntStream.of(3, 3, 1, 1, 1, 1, 1, 1).forEach(max -> enter(FetchMode.TAKE, max, MINUTE));
         loseFetchesOfCancelledCallers(2, 3, 3);
-        assertThat(outcome(4)).isEqualTo("pending");
+        assertThat(outcomes().subList(2, 8)).containsOnly("pending");
         clock.advance(Duration.ofMinutes(1));
-        assertThat(IntStream.range(2, 8).mapToObj(this::outcome)).hasOnlyElementsOfType(OutcomeUnknownException.class);
+        confirmReads();
+        assertThat(outcomes().subList(2, 8)).containsOnly("0 messages");
     }
 
     @Test
-    void aLostTakeFailsNoCallerBehindOneThatWantsAllItsMessages() {
+    void aLostTakeFailsThoseOfItsCallersThatHaveNotLeft() {
         IntStream.of(1, 1, 5, 1).forEach(max -> enter(FetchMode.TAKE, max, MINUTE));
-        loseFetchesOfCancelledCallers(2, 2);
-        assertThat(outcome(3)).isEqualTo("pending");
+        loseFetchesOfCancelledCallers(1, 2);
+        assertThat(outcomes().subList(1, 4)).containsExactly(UNKNOWN, "pending", "pending");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, " + UNKNOWN, "1, CancellationException"})
+    void aLostLeaseFailsOnlyItsOwnCaller(int cancelling, String own) {
+        IntStream.of(3, 1, 1).forEach(max -> enter(FetchMode.LEASE.withRuns(FetchMode.Runs.OF_GROUPS), max, MINUTE));
+        loseFetchesOfCancelledCallers(cancelling, 1);
+        assertThat(outcomes()).containsExactly(own, "pending", "pending");
     }
 
     @Test
-    void aLostLeaseFailsOnlyAsManyCallersAsItWasProposedFor() {
-        IntStream.of(3, 1, 1).forEach(max -> enter(FetchMode.LEASE.withRuns(FetchMode.Runs.OF_GROUPS), max, MINUTE));
-        loseFetchesOfCancelledCallers(1, 1);
-        assertThat(outcome(1)).isInstanceOf(OutcomeUnknownException.class);
-        assertThat(outcome(2)).isEqualTo("pending");
+    void noFetchOvertakesTheSurplusOfASharedOne() {
+        IntStream.of(1, 1, 1, 1).forEach(max -> enter(FetchMode.TAKE, max, MINUTE));
+        replica.commitRemote(send(2));
+        applyNext();
+        replica.commit();
+        callers.get(0).cancel(false);
+        replica.commitRemote(send(2));
+        replica.applyNext();
+        replica.applyNext();
+        assertThat(replica.uncommitted()).isZero();
+        completeCommands();
+        assertThat(outcomes().subList(1, 4)).containsOnly("1 messages");
+        assertThat(replica.history.get(replica.history.size() - 1)).containsExactly(4L);
     }
 
     @Test
@@ -289,6 +329,17 @@ class OverlappingFetchesTest {
         replica.tick();
     }
 
+    private void completeCommands() {
+        while (replica.pendingResponses() > 0 || replica.canCommit()) {
+            if (replica.pendingResponses() > 0) {
+                replica.respond(0);
+            } else {
+                replica.commit();
+                replica.applyNext();
+            }
+        }
+    }
+
     private void confirmReads() {
         while (replica.canConfirm()) {
             replica.confirm();
@@ -309,6 +360,14 @@ class OverlappingFetchesTest {
     private Command send(int count) {
         Stream<MessageBody> bodies = Stream.generate(() -> new MessageBody(new byte[1], "", Map.of(), ++sent, null));
         return new Command.SendAll("orders", bodies.limit(count).toList());
+    }
+
+    /** Returns the outcome of each caller, with the name of its exception if it failed. */
+    private List<String> outcomes() {
+        return IntStream.range(0, callers.size())
+                .mapToObj(this::outcome)
+                .map(outcome -> outcome instanceof String text ? text : outcome.getClass().getSimpleName())
+                .toList();
     }
 
     private Object outcome(int caller) {

@@ -127,6 +127,10 @@ final class SteppedReplica extends EntryReplica {
                 .count();
     }
 
+    int uncommitted() {
+        return waiting.size();
+    }
+
     boolean canCommit() {
         return hasLeader && !waiting.isEmpty();
     }
