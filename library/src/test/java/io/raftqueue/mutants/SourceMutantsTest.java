@@ -60,11 +60,11 @@ class SourceMutantsTest {
                 "node.WaitingCallersTest#waitersOutliveATimeWithoutALeader",
                 change(
                         "node/fetch/WaitingCallers",
-                        "= !caller.waiting && caller.stopReason == null && caller.deadline - fetch.deadline <= 0;",
-                        "= caller.stopReason == null;")),
+                        "!caller.isWaiting() && caller.stopReason == null && caller.deadline - fetch.deadline <= 0;",
+                        "caller.stopReason == null;")),
         STALE_EMPTY_RESULT_ENDS_A_WAIT(
                 "node.WaitingCallersTest#expiredWaitRechecksTheQueue",
-                change("node/fetch/WaitingCallers", "!caller.waitedAfter(fetch.submittedAt)", "!caller.waiting")),
+                change("node/fetch/WaitingCallers", "!caller.waitedAfter(fetch.submittedAt)", "!caller.isWaiting()")),
         CLOSE_LOSES_IN_FLIGHT_FETCHES(
                 "node.PutBackTest#closeReturnsUnclaimedMessages",
                 change("node/ReplicatedNode", "consumers.finish(exception);", "")),
