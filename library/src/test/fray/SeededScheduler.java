@@ -1,0 +1,153 @@
+package io.raftqueue.fray;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Random;
+import java.util.SplittableRandom;
+import org.pastalab.fray.core.RunContext;
+import org.pastalab.fray.core.ThreadContext;
+import org.pastalab.fray.core.randomness.ControlledRandom;
+import org.pastalab.fray.core.randomness.Randomness;
+import org.pastalab.fray.core.scheduler.POSScheduler;
+import org.pastalab.fray.core.scheduler.Scheduler;
+
+/**
+ * Chooses the threads of one schedule from a seed. A quarter of the seeds use Fray's partial order sampling, which
+ * switches often. The others run the first thread of a random ranking, and now and then move it to the end: that holds
+ * one thread at one point while the others go far. Two thirds of those also preempt at plain fields.
+ *
+ * <p>The initialization of a class draws nothing and takes no time, so a seed means the same in a new JVM.
+ */
+public final class SeededScheduler extends Scheduler {
+    /** A schedule that takes more has a thread that spins, or wakes up periodically and is never stopped. */
+    private static final int MAX_STEPS = 1_000_000;
+
+    private static SeededScheduler current;
+
+    private final SplittableRandom random;
+    private final Scheduler sampling;
+    private final int stepsPerDemotion;
+    private final int fieldsPerDemotion;
+    private final List<ThreadContext> ranking = new ArrayList<>();
+    private RunContext context;
+    private ThreadContext running;
+    private boolean preempted;
+    private long nanoTime;
+    private int steps;
+    private int choices;
+    private int fingerprint;
+
+    SeededScheduler(SplittableRandom random) {
+        super(forFray(random.split()));
+        this.random = random;
+        int strategy = random.nextInt(4);
+        sampling = strategy == 0 ? new POSScheduler(forFray(random.split())) : null;
+        stepsPerDemotion = 4 << random.nextInt(7);
+        fieldsPerDemotion = strategy < 2 ? 0 : 8 << random.nextInt(8);
+    }
+
+    @SuppressWarnings("serial")
+    private static Randomness forFray(SplittableRandom source) {
+        return new ControlledRandom(new ArrayList<>(), new ArrayList<>(), new Random() {
+            @Override
+            protected int next(int bits) {
+                return current.isInitializingClass() ? 0 : source.nextInt() >>> (32 - bits);
+            }
+        });
+    }
+
+    void control(RunContext run) {
+        context = run;
+        nanoTime = run.getTimeController().getNanoTime();
+        current = this;
+    }
+
+    /** Called by the code that {@link PreemptingLoader} inserts. */
+    public static void beforeField() {
+        SeededScheduler scheduler = current;
+        if (scheduler != null
+                && scheduler.fieldsPerDemotion > 0
+                && !scheduler.isInitializingClass()
+                && scheduler.random.nextInt(scheduler.fieldsPerDemotion) == 0) {
+            scheduler.preempted = true;
+            org.pastalab.fray.runtime.Runtime.onYield();
+        }
+    }
+
+    private boolean isInitializingClass() {
+        return !context.getPrioritizedThreads().isEmpty();
+    }
+
+    @Override
+    public ThreadContext scheduleNextOperation(List<ThreadContext> runnable, Collection<ThreadContext> all) {
+        if (isInitializingClass()) {
+            context.getTimeController().setNanoTime(nanoTime);
+            return runnable.getFirst();
+        }
+        nanoTime = context.getTimeController().getNanoTime();
+        if (++steps > MAX_STEPS) {
+            throw new AssertionError("no end after " + MAX_STEPS + " steps:\n" + stacks());
+        }
+        if (runnable.size() == 1) {
+            running = runnable.getFirst();
+        } else {
+            running = sampling != null ? sampling.scheduleNextOperation(runnable, all) : firstInRanking(runnable);
+            choices++;
+            fingerprint = 31 * fingerprint + running.getIndex();
+        }
+        preempted = false;
+        return running;
+    }
+
+    private ThreadContext firstInRanking(List<ThreadContext> runnable) {
+        for (ThreadContext thread : runnable) {
+            if (!ranking.contains(thread)) {
+                ranking.add(random.nextInt(ranking.size() + 1), thread);
+            }
+        }
+        if ((preempted || random.nextInt(stepsPerDemotion) == 0) && ranking.remove(running)) {
+            ranking.add(running);
+        }
+        for (ThreadContext thread : ranking) {
+            if (runnable.contains(thread)) {
+                return thread;
+            }
+        }
+        throw new IllegalStateException("no thread is runnable");
+    }
+
+    int steps() {
+        return steps;
+    }
+
+    /** The number of steps at which several threads could have run. */
+    int choices() {
+        return choices;
+    }
+
+    /** Equal for equal choices. */
+    int fingerprint() {
+        return fingerprint;
+    }
+
+    String stacks() {
+        var text = new StringBuilder();
+        for (ThreadContext each : context.getRegisteredThreads().values()) {
+            if (each.getThread().isAlive()) {
+                text.append(each.getThread().getName() + ", " + each.getState() + "\n");
+                for (StackTraceElement frame : each.getThread().getStackTrace()) {
+                    if (!frame.getClassName().startsWith("org.pastalab.")) {
+                        text.append("\tat " + frame + "\n");
+                    }
+                }
+            }
+        }
+        return text.toString();
+    }
+
+    @Override
+    public Scheduler nextIteration(Randomness randomness) {
+        throw new UnsupportedOperationException("each schedule has its own scheduler");
+    }
+}
