@@ -386,16 +386,8 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
         if (Thread.interrupted()) { // avoids removing a message only to return it
             throw new InterruptedException("interrupted before queue " + name + " was accessed");
         }
-        Caller<List<FetchedMessage>> caller = fetchAsync(mode, max, waitNanos, Runnable::run, messages -> messages);
-        try {
-            return Calls.awaitInterruptibly(caller);
-        } catch (InterruptedException e) {
-            if (caller.cancel(false)) {
-                throw e;
-            }
-            Thread.currentThread().interrupt(); // the messages arrived first and must not be dropped
-            return Calls.await(caller);
-        }
+        return fetchAsync(mode, max, waitNanos, Runnable::run, messages -> messages)
+                .await();
     }
 
     private <R extends @Nullable Object> Caller<R> fetchAsync(

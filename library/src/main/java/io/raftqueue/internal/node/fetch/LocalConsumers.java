@@ -286,7 +286,6 @@ public final class LocalConsumers implements Waiters {
 
     /** Fails all callers and discards their wait queues, which an error may have left inconsistent. */
     public void restart() {
-        memory.reset();
         unsettled.restart();
         sweepScheduled.set(false);
         discarded.addAll(waitQueues.values());
@@ -294,6 +293,7 @@ public final class LocalConsumers implements Waiters {
             callers.discard();
             discarded.remove();
         }
+        memory.reset(); // only now, because they reserve memory until they are discarded
         waitQueues.values().removeIf(WaitingCallers::retire);
         byQueue.values().forEach(QueueConsumers::wake); // new callers may have left messages to discarded fetches
     }
