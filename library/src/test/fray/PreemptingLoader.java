@@ -43,7 +43,8 @@ final class PreemptingLoader extends URLClassLoader {
                     public MethodVisitor visitMethod(
                             int access, String name, String descriptor, String signature, String[] exceptions) {
                         MethodVisitor method = super.visitMethod(access, name, descriptor, signature, exceptions);
-                        return immutable || name.startsWith("<") ? method : new Preempting(method);
+                        int firstSite = (original.getClassName() + name + descriptor).hashCode();
+                        return immutable || name.startsWith("<") ? method : new Preempting(method, firstSite);
                     }
                 },
                 0);
@@ -51,16 +52,25 @@ final class PreemptingLoader extends URLClassLoader {
     }
 
     private static final class Preempting extends MethodVisitor {
-        Preempting(MethodVisitor next) {
+        private int site;
+
+        Preempting(MethodVisitor next, int firstSite) {
             super(Opcodes.ASM9, next);
+            site = firstSite;
         }
 
         @Override
         public void visitFieldInsn(int opcode, String owner, String name, String descriptor) {
             if (opcode != Opcodes.GETSTATIC) { // nearly all are constants
-                visitMethodInsn(Opcodes.INVOKESTATIC, "io/raftqueue/fray/SeededScheduler", "beforeField", "()V", false);
+                visitLdcInsn(site++);
+                visitMethodInsn(Opcodes.INVOKESTATIC, "io/raftqueue/fray/SeededScheduler", "beforeField", "(I)V", false);
             }
             super.visitFieldInsn(opcode, owner, name, descriptor);
+        }
+
+        @Override
+        public void visitMaxs(int maxStack, int maxLocals) {
+            super.visitMaxs(maxStack + 1, maxLocals);
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.raftqueue.fray;
 
+import java.nio.IntBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -13,9 +14,10 @@ import org.pastalab.fray.core.scheduler.POSScheduler;
 import org.pastalab.fray.core.scheduler.Scheduler;
 
 /**
- * Chooses the threads of one schedule from a seed. A quarter of the seeds use Fray's partial order sampling, which
+ * Chooses the threads of one schedule from a seed. An eighth of the seeds use Fray's partial order sampling, which
  * switches often. The others run the first thread of a random ranking, and now and then move it to the end: that holds
- * one thread at one point while the others go far. Two thirds of those also preempt at plain fields.
+ * one thread at one point while the others go far. Most of those do so before an access to a field, and less
+ * often at each further visit of the same instruction, so that loops do not crowd out rare steps.
  *
  * <p>The initialization of a class draws nothing and takes no time, so a seed means the same in a new JVM.
  */
@@ -30,6 +32,9 @@ public final class SeededScheduler extends Scheduler {
     private final int stepsPerDemotion;
     private final int fieldsPerDemotion;
     private final List<ThreadContext> ranking = new ArrayList<>();
+    /** By the hash of an instruction. Fray would intercept each access to an array. */
+    private final IntBuffer visits = IntBuffer.allocate(1 << 14);
+
     private RunContext context;
     private ThreadContext running;
     private boolean preempted;
@@ -41,10 +46,10 @@ public final class SeededScheduler extends Scheduler {
     SeededScheduler(SplittableRandom random) {
         super(forFray(random.split()));
         this.random = random;
-        int strategy = random.nextInt(4);
+        int strategy = random.nextInt(8);
         sampling = strategy == 0 ? new POSScheduler(forFray(random.split())) : null;
-        stepsPerDemotion = 4 << random.nextInt(7);
-        fieldsPerDemotion = strategy < 2 ? 0 : 8 << random.nextInt(8);
+        stepsPerDemotion = strategy < 3 ? 2 << random.nextInt(8) : 32 << random.nextInt(8);
+        fieldsPerDemotion = strategy < 3 ? 0 : 4 << random.nextInt(8);
     }
 
     @SuppressWarnings("serial")
@@ -64,15 +69,20 @@ public final class SeededScheduler extends Scheduler {
     }
 
     /** Called by the code that {@link PreemptingLoader} inserts. */
-    public static void beforeField() {
+    public static void beforeField(int site) {
         SeededScheduler scheduler = current;
         if (scheduler != null
                 && scheduler.fieldsPerDemotion > 0
                 && !scheduler.isInitializingClass()
-                && scheduler.random.nextInt(scheduler.fieldsPerDemotion) == 0) {
+                && scheduler.random.nextLong((long) scheduler.fieldsPerDemotion * scheduler.visit(site)) == 0) {
             scheduler.preempted = true;
             org.pastalab.fray.runtime.Runtime.onYield();
         }
+    }
+
+    private int visit(int site) {
+        int slot = Math.floorMod(site, visits.capacity());
+        return visits.put(slot, visits.get(slot) + 1).get(slot);
     }
 
     private boolean isInitializingClass() {
