@@ -73,6 +73,7 @@ public final class SeededScheduler extends Scheduler {
         SeededScheduler scheduler = current;
         if (scheduler != null
                 && scheduler.fieldsPerDemotion > 0
+                && scheduler.choices > 0 // visits during the setup do not count
                 && !scheduler.isInitializingClass()
                 && scheduler.random.nextLong((long) scheduler.fieldsPerDemotion * scheduler.visit(site)) == 0) {
             scheduler.preempted = true;

@@ -198,19 +198,26 @@ public final class OpenCalls {
      */
     public void failAll(Supplier<? extends RuntimeException> notApplied, String event) {
         for (OpenCall<?> call : open) {
-            if (call.caller.isDone()) {
-                continue;
+            if (!call.caller.isDone()) {
+                fail(call, notApplied.get(), event);
             }
-            // The Raft thread may still be running, and must not start a call that failed as "not applied".
-            RuntimeException cause = notApplied.get();
-            if (call.abort(Stage.SUBMITTED, cause) || call.abort(Stage.WAITING, cause)) {
-                continue;
-            }
+        }
+    }
+
+    private void fail(OpenCall<?> call, RuntimeException notApplied, String event) {
+        // The Raft thread may still be running, and must not start a call that failed as "not applied".
+        if (call.abort(Stage.SUBMITTED, notApplied) || call.abort(Stage.WAITING, notApplied)) {
+            return;
+        }
+        Stage stage = call.get();
+        if (stage == Stage.WAITING) { // a client has just requeued it
+            fail(call, notApplied, event);
+        } else {
             call.caller.completeExceptionally(
-                    call.mutates && call.get() == Stage.IN_FLIGHT
+                    call.mutates && stage == Stage.IN_FLIGHT
                             ? new OutcomeUnknownException("outcome unknown: " + node + " " + event
                                     + " before it was confirmed; it may have been applied, or may still be")
-                            : cause);
+                            : notApplied);
         }
     }
 

@@ -66,6 +66,15 @@ class OpenCallRaces {
             check(call.discardIfDone(), "a call that is not done could not begin");
         }
 
+        /** Queues the call, and then sends it and takes it back in turns. */
+        void advance(int steps) {
+            for (int i = 0; i < steps; i++) {
+                if (!call.enqueue()) {
+                    applied = applied ? !call.requeue() : call.tryBegin();
+                }
+            }
+        }
+
         private void apply() {
             applied = true;
             if (!call.caller.complete(RESULT)) {
@@ -79,15 +88,16 @@ class OpenCallRaces {
                     : null;
         }
 
-        private void checkNotReportedAsNotApplied() {
+        private boolean isReportedAsNotApplied() {
             Throwable failure = failure();
-            check(
-                    !call.mutates
-                            || failure == null
-                            || call.caller.isCancelled()
-                            || failure instanceof OutcomeUnknownException,
-                    "a call began, but failed with %s",
-                    failure);
+            return call.mutates
+                    && failure != null
+                    && !call.caller.isCancelled()
+                    && !(failure instanceof OutcomeUnknownException);
+        }
+
+        private void checkNotReportedAsNotApplied() {
+            check(!isReportedAsNotApplied(), "a call began, but failed with %s", failure());
         }
 
         void checkEnd() {
@@ -105,32 +115,29 @@ class OpenCallRaces {
         }
     }
 
-    @Race(schedules = 400)
+    @Race(schedules = 300)
     void onNode(SplittableRandom random) throws InterruptedException {
         var tracked = admitted(random);
         race(tracked, random.split(), () -> tracked.runOnNode(random));
     }
 
-    @Race(schedules = 600)
+    @Race(schedules = 400)
     void onClient(SplittableRandom random) throws InterruptedException {
         var tracked = admitted(random);
         race(tracked, random.split(), () -> tracked.runOnClient(random));
     }
 
     /** The thread of the queue is stalled, so only the deadline or the shutdown can end the call. */
-    @Race(schedules = 300)
+    @Race(schedules = 600)
     void deadlineAndShutdownEndEveryCall(SplittableRandom random) throws InterruptedException {
         var tracked = admitted(random);
         OpenCall<String> call = tracked.call;
         boolean closes = random.nextBoolean();
-        int steps = 1 + random.nextInt(4);
+        int before = random.nextInt(3);
+        int during = 1 + random.nextInt(3);
+        tracked.advance(before);
         together(
-                () -> {
-                    call.enqueue();
-                    for (int i = 1; i < steps; i++) {
-                        tracked.applied = tracked.applied ? !call.requeue() : call.tryBegin();
-                    }
-                },
+                () -> tracked.advance(during),
                 () -> {
                     if (closes) {
                         close();
@@ -142,6 +149,11 @@ class OpenCallRaces {
         if (tracked.applied) {
             tracked.checkNotReportedAsNotApplied();
         }
+        // Only this stage stops a thread that has just seen the call as not done.
+        check(
+                !tracked.isReportedAsNotApplied() || call.get() == OpenCall.Stage.ABORTED,
+                "a call failed as not applied in stage %s",
+                call.get());
     }
 
     @Race(schedules = 150)
