@@ -13,6 +13,8 @@ import java.util.Set;
  * scenarios, the first seed, the number of rounds or "replay", and the names that select scenarios.
  */
 public final class Explorer {
+    private static final int REPLAYS = 10;
+
     private static volatile Schedule unfinished;
 
     private Explorer() {}
@@ -87,10 +89,13 @@ public final class Explorer {
                 cpuSeconds() - began);
     }
 
-    /** Runs the schedule twice, because its first run may fill a static cache that the failed run found full. */
+    /**
+     * Runs the schedule several times. Its first run may fill a static cache that the failed run found full, and identity
+     * hash codes inside the JDK can add a step.
+     */
     private static void replay(List<Scenario> scenarios, long seed) throws InterruptedException {
         for (Scenario scenario : scenarios) {
-            for (int i = 0; i < 2; i++) {
+            for (int i = 0; i < REPLAYS; i++) {
                 SeededScheduler done = run(scenario, seed);
                 System.out.printf("%s passed, with the choices %08x%n", scenario.name(), done.fingerprint());
             }

@@ -1,8 +1,11 @@
 package io.raftqueue.fray;
 
+import java.lang.reflect.Field;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.SplittableRandom;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicLong;
 import kotlin.Unit;
 import org.pastalab.fray.core.RunContext;
 import org.pastalab.fray.core.command.Configuration;
@@ -22,6 +25,8 @@ final class Schedule {
 
     private static final Path REPORTS = Path.of(System.getProperty("java.io.tmpdir"), "fray");
 
+    private static final AtomicLong JDK_SEEDER = jdkSeeder();
+
     final Scenario scenario;
     final long seed;
     final SeededScheduler scheduler;
@@ -35,7 +40,19 @@ final class Schedule {
         this.scheduler = new SeededScheduler(random.split());
     }
 
+    /** The levels of a skip list come from this generator, and determine its number of steps. */
+    private static AtomicLong jdkSeeder() {
+        try {
+            Field seeder = ThreadLocalRandom.class.getDeclaredField("seeder");
+            seeder.setAccessible(true);
+            return (AtomicLong) seeder.get(null);
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
     void run() throws InterruptedException {
+        JDK_SEEDER.set(seed);
         var thread = new Thread(this::runControlled, "scenario");
         thread.setContextClassLoader(scenario.method().getDeclaringClass().getClassLoader());
         thread.start();

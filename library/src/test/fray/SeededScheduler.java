@@ -26,6 +26,7 @@ public final class SeededScheduler extends Scheduler {
     private static final int MAX_STEPS = 1_000_000;
 
     private static SeededScheduler current;
+    private static int lastStaticHash;
 
     private final SplittableRandom random;
     private final Scheduler sampling;
@@ -39,6 +40,7 @@ public final class SeededScheduler extends Scheduler {
     private ThreadContext running;
     private boolean preempted;
     private long nanoTime;
+    private int lastHash;
     private int steps;
     private int choices;
     private int fingerprint;
@@ -79,6 +81,14 @@ public final class SeededScheduler extends Scheduler {
             scheduler.preempted = true;
             org.pastalab.fray.runtime.Runtime.onYield();
         }
+    }
+
+    /** Returns the hash code of an object that has this one so far, or 0. Called by inserted code too. */
+    public static int hash(int assigned) {
+        if (assigned != 0) {
+            return assigned;
+        }
+        return current == null || current.isInitializingClass() ? --lastStaticHash : ++current.lastHash;
     }
 
     private int visit(int site) {

@@ -51,13 +51,14 @@ class ReclaimerRaces {
 
     private static final class Node {
         final SimulatedDisk disk;
+        final DataDirectory directory;
         final SegmentedLog log;
         final LogQueueModel model;
 
         Node(SimulatedDisk disk, long cacheBytes) {
             this.disk = disk;
             LogOptions options = LogFixture.SMALL.withTailCacheBytes(cacheBytes).withMetadataCacheBytes(cacheBytes);
-            DataDirectory directory = DataDirectory.open(disk, "a", () -> LogFixture.INCARNATION);
+            directory = DataDirectory.open(disk, "a", () -> LogFixture.INCARNATION);
             log = directory.openLog(options, LogQueueModel.BODIES, Runnable::run);
             directory.adoptCluster(CLUSTER);
             model = new LogQueueModel(log);
@@ -320,6 +321,7 @@ class ReclaimerRaces {
         node.checkBodies("after more compaction");
         check(!node.log.damage().status().exists(), "damage is recorded: %s", node.log.damage().status());
         node.log.close();
+        node.directory.close();
         check(node.disk.open() == 0, "%d files are still open", node.disk.open());
         new Node(node.disk.crash(write -> false), 0).checkBodies("after a power cut");
     }

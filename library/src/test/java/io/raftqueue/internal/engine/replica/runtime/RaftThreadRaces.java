@@ -42,13 +42,15 @@ class RaftThreadRaces {
     private final Semaphore rests = new Semaphore(0);
     private final RaftThread raft = new RaftThread(new RestingClock(), SMALL_HEAP, reported::add);
     private SplittableRandom random;
+    private List<Kind> kinds;
+    private int batchesPerLinger;
     private long now;
     private int callsInProgress;
     private RuntimeException thrown;
     private boolean stopped;
 
     private final class Task implements Runnable {
-        final Kind kind = Kind.values()[random.nextInt(Kind.values().length)];
+        final Kind kind = kinds.get(random.nextInt(kinds.size()));
         final Task previous;
         Runnable effect = () -> {};
         int runs;
@@ -126,7 +128,7 @@ class RaftThreadRaces {
         public void endOfBatch() {
             step();
             hasOpenTasks = false;
-            awaited = random.nextInt(4) == 0 ? 2 : 1;
+            awaited = random.nextInt(batchesPerLinger) == 0 ? 2 : 1;
             sleep = awaited == 1 && random.nextInt(4) > 0 ? SLEEP : 0;
         }
 
@@ -237,6 +239,11 @@ class RaftThreadRaces {
 
     private void start(SplittableRandom seeded) {
         random = seeded;
+        // With few kinds, each combination of them is frequent.
+        kinds = random.ints(2 + random.nextInt(4), 0, Kind.values().length)
+                .mapToObj(ordinal -> Kind.values()[ordinal])
+                .toList();
+        batchesPerLinger = 2 << random.nextInt(3);
         raft.start(Thread::new, core);
     }
 
