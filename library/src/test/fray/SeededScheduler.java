@@ -3,7 +3,9 @@ package io.raftqueue.fray;
 import java.nio.IntBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.SplittableRandom;
 import org.pastalab.fray.core.RunContext;
@@ -16,8 +18,9 @@ import org.pastalab.fray.core.scheduler.Scheduler;
 /**
  * Chooses the threads of one schedule from a seed. An eighth of the seeds use Fray's partial order sampling, which
  * switches often. The others run the first thread of a random ranking, and now and then move it to the end: that holds
- * one thread at one point while the others go far. Most of those do so before an access to a field, and less
- * often at each further visit of the same instruction, so that loops do not crowd out rare steps.
+ * one thread at one point while the others go far. Most seeds also preempt a thread before an access to a field, and
+ * less often at each further visit of the same instruction, so that loops do not crowd out rare steps. Some of them
+ * only pause it for a while, at another rate for each thread, so that a reader can be overtaken again and again.
  *
  * <p>The initialization of a class draws nothing and takes no time, so a seed means the same in a new JVM.
  */
@@ -31,7 +34,11 @@ public final class SeededScheduler extends Scheduler {
     private final SplittableRandom random;
     private final Scheduler sampling;
     private final int stepsPerDemotion;
-    private final int fieldsPerDemotion;
+    private final boolean pauses;
+    /** By the index of a thread, modulo the size. Empty if fields preempt none. */
+    private final List<Integer> fieldsPerPreemption;
+
+    private final Map<ThreadContext, Integer> pausedUntil = new HashMap<>();
     private final List<ThreadContext> ranking = new ArrayList<>();
     /** By the hash of an instruction. Fray would intercept each access to an array. */
     private final IntBuffer visits = IntBuffer.allocate(1 << 14);
@@ -51,7 +58,10 @@ public final class SeededScheduler extends Scheduler {
         int strategy = random.nextInt(8);
         sampling = strategy == 0 ? new POSScheduler(forFray(random.split())) : null;
         stepsPerDemotion = strategy < 3 ? 2 << random.nextInt(8) : 32 << random.nextInt(8);
-        fieldsPerDemotion = strategy < 3 ? 0 : 4 << random.nextInt(8);
+        pauses = strategy >= 5;
+        fieldsPerPreemption = pauses
+                ? random.ints(8, 0, 10).mapToObj(shift -> 4 << shift).toList()
+                : strategy >= 3 ? List.of(4 << random.nextInt(8)) : List.of();
     }
 
     @SuppressWarnings("serial")
@@ -73,11 +83,7 @@ public final class SeededScheduler extends Scheduler {
     /** Called by the code that {@link PreemptingLoader} inserts. */
     public static void beforeField(int site) {
         SeededScheduler scheduler = current;
-        if (scheduler != null
-                && scheduler.fieldsPerDemotion > 0
-                && scheduler.choices > 0 // visits during the setup do not count
-                && !scheduler.isInitializingClass()
-                && scheduler.random.nextLong((long) scheduler.fieldsPerDemotion * scheduler.visit(site)) == 0) {
+        if (scheduler != null && scheduler.preemptsAt(site)) {
             scheduler.preempted = true;
             org.pastalab.fray.runtime.Runtime.onYield();
         }
@@ -91,9 +97,14 @@ public final class SeededScheduler extends Scheduler {
         return current == null || current.isInitializingClass() ? --lastStaticHash : ++current.lastHash;
     }
 
-    private int visit(int site) {
-        int slot = Math.floorMod(site, visits.capacity());
-        return visits.put(slot, visits.get(slot) + 1).get(slot);
+    private boolean preemptsAt(int site) {
+        if (fieldsPerPreemption.isEmpty() || choices == 0 || isInitializingClass()) { // the setup has no choices
+            return false;
+        }
+        int thread = running.getIndex();
+        int slot = Math.floorMod(site + 1009 * thread, visits.capacity());
+        long visit = visits.put(slot, visits.get(slot) + 1).get(slot);
+        return random.nextLong(visit * fieldsPerPreemption.get(thread % fieldsPerPreemption.size())) == 0;
     }
 
     private boolean isInitializingClass() {
@@ -127,15 +138,23 @@ public final class SeededScheduler extends Scheduler {
                 ranking.add(random.nextInt(ranking.size() + 1), thread);
             }
         }
-        if ((preempted || random.nextInt(stepsPerDemotion) == 0) && ranking.remove(running)) {
+        if (preempted && pauses) {
+            pausedUntil.put(running, choices + 1 + random.nextInt(4 << random.nextInt(10)));
+        } else if ((preempted || random.nextInt(stepsPerDemotion) == 0) && ranking.remove(running)) {
             ranking.add(running);
         }
+        ThreadContext first = null;
         for (ThreadContext thread : ranking) {
-            if (runnable.contains(thread)) {
-                return thread;
+            if (runnable.contains(thread) && (first == null || remainingPause(thread) < remainingPause(first))) {
+                first = thread;
             }
         }
-        throw new IllegalStateException("no thread is runnable");
+        pausedUntil.remove(first);
+        return first;
+    }
+
+    private int remainingPause(ThreadContext thread) {
+        return Math.max(0, pausedUntil.getOrDefault(thread, 0) - choices);
     }
 
     int steps() {

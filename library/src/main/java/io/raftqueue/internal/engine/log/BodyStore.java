@@ -74,21 +74,25 @@ final class BodyStore {
                     throw missing;
                 } // otherwise a repair may have moved it
             }
-            boolean unmoved = place == null || (tried != null && tried.file() == place.file());
             if (bodies != null) {
                 return bodies;
             }
-            if (unmoved && queue == parts.messages.queue(queueUid)) {
-                if (parts.messages.locate(queue, id, true) == null) {
-                    parts.damage.checkUnlocated(queue, id);
-                    return null;
-                }
-                if (place != null) {
-                    return null;
-                }
+            if (place == null && isStillAt(queue, id, null)) {
+                parts.damage.checkUnlocated(queue, id);
+            }
+            boolean unmoved = place == null || (tried != null && tried.file() == place.file());
+            if (unmoved && isStillAt(queue, id, place)) { // last, because the damage may have ended before its check
+                return null;
             }
             tried = place;
         }
+    }
+
+    /** Whether the message is still in the file of this place, or still has none. */
+    private boolean isStillAt(QueueBodies queue, long id, MessageIndex.@Nullable Place place) {
+        MessageIndex.Place now = parts.messages.locate(queue, id, true);
+        boolean sameFile = now == null ? place == null : place != null && now.file() == place.file();
+        return sameFile && queue == parts.messages.queue(queue.uid);
     }
 
     private @Nullable List<byte[]> read(QueueBodies queue, long id, MessageIndex.Place place, int wantedBytes) {

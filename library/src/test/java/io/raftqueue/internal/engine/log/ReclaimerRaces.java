@@ -148,7 +148,7 @@ class ReclaimerRaces {
     void installation(SplittableRandom seeded) throws InterruptedException {
         open(seeded);
         firstSlow = 4; // the leader has taken the others
-        boolean makesRoom = random.nextInt(4) == 0;
+        boolean makesRoom = random.nextInt(3) == 0;
         race(this::publishAndReclaim, () -> {
             if (makesRoom) {
                 damaged = true;
@@ -170,9 +170,13 @@ class ReclaimerRaces {
     @Race(schedules = 80)
     void repair(SplittableRandom seeded) throws InterruptedException {
         open(seeded);
-        var peer = new Node(LEADER.killed(), 0);
-        flipBitOf(1 + random.nextInt(6));
+        var peer = new Node(FOLLOWER.killed(), 0);
         damaged = true;
+        if (random.nextInt(3) == 0) {
+            node.log.discardBodies();
+        } else {
+            flipBitOf(1 + random.nextInt(6));
+        }
         race(this::publishAndReclaim, () -> {
             for (LogVerifier pass = node.log.newVerifier(); !pass.isComplete(); ) {
                 pass.verify(1 << 20);
