@@ -51,13 +51,14 @@ class ReclaimerRaces {
 
     private static final class Node {
         final SimulatedDisk disk;
+        final DataDirectory directory;
         final SegmentedLog log;
         final LogQueueModel model;
 
         Node(SimulatedDisk disk, long cacheBytes) {
             this.disk = disk;
             LogOptions options = LogFixture.SMALL.withTailCacheBytes(cacheBytes).withMetadataCacheBytes(cacheBytes);
-            DataDirectory directory = DataDirectory.open(disk, "a", () -> LogFixture.INCARNATION);
+            directory = DataDirectory.open(disk, "a", () -> LogFixture.INCARNATION);
             log = directory.openLog(options, LogQueueModel.BODIES, Runnable::run);
             directory.adoptCluster(CLUSTER);
             model = new LogQueueModel(log);
@@ -147,7 +148,7 @@ class ReclaimerRaces {
     void installation(SplittableRandom seeded) throws InterruptedException {
         open(seeded);
         firstSlow = 4; // the leader has taken the others
-        boolean makesRoom = random.nextInt(4) == 0;
+        boolean makesRoom = random.nextInt(3) == 0;
         race(this::publishAndReclaim, () -> {
             if (makesRoom) {
                 damaged = true;
@@ -169,9 +170,13 @@ class ReclaimerRaces {
     @Race(schedules = 80)
     void repair(SplittableRandom seeded) throws InterruptedException {
         open(seeded);
-        var peer = new Node(LEADER.killed(), 0);
-        flipBitOf(1 + random.nextInt(6));
+        var peer = new Node(FOLLOWER.killed(), 0);
         damaged = true;
+        if (random.nextInt(3) == 0) {
+            node.log.discardBodies();
+        } else {
+            flipBitOf(1 + random.nextInt(6));
+        }
         race(this::publishAndReclaim, () -> {
             for (LogVerifier pass = node.log.newVerifier(); !pass.isComplete(); ) {
                 pass.verify(1 << 20);
@@ -320,6 +325,7 @@ class ReclaimerRaces {
         node.checkBodies("after more compaction");
         check(!node.log.damage().status().exists(), "damage is recorded: %s", node.log.damage().status());
         node.log.close();
+        node.directory.close();
         check(node.disk.open() == 0, "%d files are still open", node.disk.open());
         new Node(node.disk.crash(write -> false), 0).checkBodies("after a power cut");
     }
