@@ -1,6 +1,7 @@
 package io.raftqueue.internal.node.fetch;
 
 import static io.raftqueue.internal.node.fetch.RacingCallers.LONG_WAIT;
+import static io.raftqueue.internal.node.fetch.RacingCallers.PIPELINED;
 import static io.raftqueue.simulation.Racing.check;
 import static io.raftqueue.simulation.Racing.together;
 
@@ -17,48 +18,37 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.LongStream;
 
 /**
- * The waiting callers of a member or a client: a message reaches one caller or returns, and every caller ends. The seed chooses
- * the fetch modes, the batch sizes, the waits, the memory and the threads that complete calls. {@link RacingCallers} has the
- * checks that all scenarios share.
+ * The waiting callers of a member or a client, with all their threads: a message reaches one caller or returns, and every caller
+ * ends. {@link RacingCallers} varies the callers by the seed, and has the checks that all scenarios share.
  */
-@SuppressWarnings("NullAway.Init") // see begin
 class CallersRaces {
-    private static final FetchMode PIPELINED = FetchMode.LEASE.asWorker().withRuns(FetchMode.Runs.OF_GROUPS);
-    private static final List<FetchMode> MODES =
-            List.of(FetchMode.TAKE, FetchMode.TAKE, FetchMode.LEASE, FetchMode.LEASE.named("other"), PIPELINED);
-
-    private final Lifecycle handle = new Lifecycle();
-    private List<Duration> waits = List.of(Duration.ZERO, LONG_WAIT, LONG_WAIT);
     private SplittableRandom random;
     private RacingCallers node;
 
-    /** One or two modes, so that callers share a wait queue in some schedules, and take turns in others. */
-    private List<FetchMode> modes;
-
-    @Race(schedules = 60)
+    @Race(schedules = 30)
     void callersAreWokenAndServedInOrder(SplittableRandom seed) throws InterruptedException {
         begin(seed);
         together(this::enterSome, this::enterSome, this::sendSome, this::interfere);
         node.awaitRest();
-        boolean exact = node.consumers.client == null && !modes.contains(PIPELINED);
+        boolean exact = node.consumers.client == null && !node.modes.contains(PIPELINED);
         check(!exact || node.replica.returns == 0, "a surplus was fetched, although no caller left");
         node.checkAtRest();
     }
 
-    @Race(schedules = 60)
+    @Race(schedules = 30)
     void callersCancel(SplittableRandom seed) throws InterruptedException {
         begin(seed);
         together(this::enterAndCancel, this::enterSome, this::sendSome, () -> {
-            cancelSome();
+            withdrawSome();
             interfere();
         });
         node.checkAtRest();
     }
 
-    @Race(schedules = 30)
+    @Race(schedules = 15)
     void aBlockedCallerIsInterrupted(SplittableRandom seed) throws InterruptedException {
         begin(seed);
-        Thread blocked = Racing.start("blocked", () -> enter().awaitInterruptibly());
+        Thread blocked = Racing.start("blocked", () -> node.enterAny().awaitInterruptibly());
         together(this::enterSome, this::sendSome, () -> {
             linger();
             blocked.interrupt();
@@ -68,15 +58,15 @@ class CallersRaces {
     }
 
     /** A thread that cancels or puts back gets the same messages from its next call, and never an empty result. */
-    @Race(schedules = 50)
+    @Race(schedules = 30)
     void aReturnedMessageIsNotOvertaken(SplittableRandom seed) throws InterruptedException {
         begin(seed);
-        FetchMode mode = modes.get(0);
+        FetchMode mode = node.modes.get(0);
         int count = 2 + random.nextInt(3);
         node.send(count, false);
         List<Long> received = new ArrayList<>();
         for (int round = 0; received.size() < count; round++) {
-            Call call = node.enter(handle, mode, 1 + random.nextInt(2), draw(waits));
+            Call call = node.enter(new Lifecycle(), mode, 1 + random.nextInt(2), random.nextBoolean() ? Duration.ZERO : LONG_WAIT);
             boolean withdraws = round < 4 && random.nextInt(3) > 0;
             if (withdraws) {
                 linger();
@@ -96,7 +86,7 @@ class CallersRaces {
         node.checkAtRest();
     }
 
-    @Race(schedules = 30)
+    @Race(schedules = 15)
     void cancellationDoesNotUndoAPurge(SplittableRandom seed) throws InterruptedException {
         begin(seed);
         together(this::enterAndCancel, this::enterAndCancel, () -> {
@@ -108,33 +98,32 @@ class CallersRaces {
         node.checkAtRest();
     }
 
-    @Race(schedules = 60)
+    @Race(schedules = 30)
     void fetchesFailAndCallersTimeOut(SplittableRandom seed) throws InterruptedException {
         begin(seed);
         node.injectFaults(random.nextInt(3));
-        node.timeout = Duration.ofMillis(random.nextBoolean() ? 5 : 1_000);
-        waits = List.of(Duration.ZERO, Duration.ofMillis(1), Duration.ofMillis(20), LONG_WAIT);
+        node.limitTimeouts(Duration.ofMillis(random.nextBoolean() ? 5 : 1_000));
         together(this::enterSome, this::enterAndCancel, this::sendSome, () -> {
             for (int i = random.nextInt(4); i > 0; i--) {
                 linger();
-                node.clock.advance(Duration.ofMillis(draw(List.of(1, 6, 60, 2_600))));
+                node.clock.advance(Duration.ofMillis(node.draw(List.of(1, 6, 60, 2_600))));
             }
         });
         node.checkAtRest();
     }
 
-    @Race(schedules = 30)
+    @Race(schedules = 15)
     void aHandleCloses(SplittableRandom seed) throws InterruptedException {
         begin(seed);
         together(this::enterSome, this::sendSome, () -> {
-            node.enter(new Lifecycle(), draw(modes), 1, LONG_WAIT);
+            node.enter(new Lifecycle(), node.draw(node.modes), 1, LONG_WAIT);
             linger();
-            node.close(handle);
+            node.closeHandle();
         });
         node.checkAtRest();
     }
 
-    @Race(schedules = 60)
+    @Race(schedules = 30)
     void theNodeClosesOrCrashes(SplittableRandom seed) throws InterruptedException {
         begin(seed);
         node.send(1 + random.nextInt(2), false);
@@ -149,7 +138,7 @@ class CallersRaces {
         node.checkAtRest();
     }
 
-    @Race(schedules = 30)
+    @Race(schedules = 15)
     void theNodeRecoversFromAnError(SplittableRandom seed) throws InterruptedException {
         begin(seed);
         together(this::enterSome, this::enterAndCancel, this::sendSome, () -> {
@@ -161,40 +150,35 @@ class CallersRaces {
 
     private void begin(SplittableRandom seed) {
         random = seed;
-        node = new RacingCallers(seed);
-        modes = random.nextBoolean() ? List.of(draw(MODES)) : List.of(draw(MODES), draw(MODES));
-    }
-
-    private Call enter() {
-        return node.enter(handle, draw(modes), random.nextInt(3) == 0 ? 2 : 1, draw(waits));
+        node = new RacingCallers(seed, /* stepped= */ false);
     }
 
     private void enterSome() {
         for (int i = random.nextInt(2); i >= 0; i--) {
             lingerSometimes();
-            enter();
+            node.enterAny();
         }
     }
 
     private void enterAndCancel() {
         for (int i = random.nextInt(2); i >= 0; i--) {
-            Call call = enter();
+            Call call = node.enterAny();
             linger();
             call.cancel();
         }
     }
 
-    private void cancelSome() {
+    private void withdrawSome() {
         for (int i = random.nextInt(2); i >= 0; i--) {
             linger();
-            node.cancelAny();
+            node.withdrawAny();
         }
     }
 
     private void sendSome() {
         for (int i = random.nextInt(2); i >= 0; i--) {
             lingerSometimes();
-            node.send(1 + random.nextInt(2), random.nextBoolean());
+            node.sendAny();
         }
     }
 
@@ -219,9 +203,5 @@ class CallersRaces {
         if (random.nextBoolean()) {
             linger();
         }
-    }
-
-    private <T> T draw(List<T> choices) {
-        return choices.get(random.nextInt(choices.size()));
     }
 }

@@ -11,6 +11,7 @@ import io.raftqueue.internal.base.time.ManualClock;
 import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.model.command.MessageBody;
 import io.raftqueue.internal.model.command.StoredState;
+import io.raftqueue.simulation.Racing;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -28,21 +29,30 @@ import org.jspecify.annotations.Nullable;
  */
 final class RacingCallers {
     static final Duration LONG_WAIT = Duration.ofHours(1);
+    static final Duration SHORT_WAIT = Duration.ofMillis(20);
+    static final FetchMode PIPELINED = FetchMode.LEASE.asWorker().withRuns(FetchMode.Runs.OF_GROUPS);
+    private static final List<FetchMode> MODES =
+            List.of(FetchMode.TAKE, FetchMode.TAKE, FetchMode.LEASE, FetchMode.LEASE.named("other"), PIPELINED);
+    private static final List<Duration> WAITS = List.of(Duration.ZERO, SHORT_WAIT, LONG_WAIT);
     private static final int MESSAGE_BYTES = 100;
 
     private final SplittableRandom random;
-    private final RacingThreads threads = new RacingThreads();
-    private final Executor callbacks = threads.newSerialExecutor("callbacks");
+    private final RacingThreads threads;
+    private final Executor callbacks;
+    private final Lifecycle handle = new Lifecycle();
     private final List<Call> calls = new ArrayList<>();
+    private final List<Thread> interrupted = new ArrayList<>();
     final ManualClock clock = new ManualClock();
     final RacingReplica replica;
     final LocalConsumers consumers;
 
-    /** The timeout of new calls. */
-    Duration timeout = Duration.ofDays(1);
+    /** One or two, so that callers share a wait queue in some schedules, and take turns in others. */
+    final List<FetchMode> modes;
+
+    private Duration timeout = Duration.ofDays(1);
 
     /** Whether the scenario gives calls a reason to fail, other than their cancellation or a close. */
-    boolean mayFail;
+    private boolean mayFail;
 
     private boolean injectsFaults;
     private boolean closing;
@@ -52,8 +62,12 @@ final class RacingCallers {
     private long purged;
     private int openPutBacks;
 
-    RacingCallers(SplittableRandom random) {
+    /** @param stepped see {@link RacingThreads} */
+    RacingCallers(SplittableRandom random, boolean stepped) {
         this.random = random;
+        threads = new RacingThreads(stepped, random);
+        callbacks = threads.newSerialExecutor("callbacks");
+        modes = random.nextBoolean() ? List.of(draw(MODES)) : List.of(draw(MODES), draw(MODES));
         replica = random.nextInt(4) == 0
                 ? new RacingClient(clock, threads, random)
                 : new RacingReplica(clock, threads, random);
@@ -77,19 +91,19 @@ final class RacingCallers {
         private final List<Call> earlier = new ArrayList<>();
 
         private boolean entered;
-        private boolean cancelling;
+        private boolean withdrawing;
         private boolean ended;
         private boolean putBack;
         private List<Long> offered = List.of();
         private List<Long> kept = List.of();
         private @Nullable Throwable failure;
 
-        private Call(Lifecycle handle, FetchMode mode, int max, Duration wait) {
+        private Call(Lifecycle owner, FetchMode mode, int max, Duration wait) {
             this.mode = mode;
             this.wait = wait;
             calls.stream().filter(call -> call.entered && call.mode.equals(mode)).forEach(earlier::add);
             Executor completion = random.nextInt(3) == 0 ? callbacks : Runnable::run;
-            caller = new Caller<>(handle, max, timeout.toNanos(), completion, this::convert);
+            caller = new Caller<>(owner, max, timeout.toNanos(), completion, this::convert);
             var unused = caller.whenComplete(this::onEnd);
         }
 
@@ -118,16 +132,20 @@ final class RacingCallers {
                 kept = numbers(messages);
                 check(kept.size() <= caller.max, "%s got too many messages: %s", this, kept);
                 check(Collections.min(kept) > purgedBefore, "%s got %s after their purge", this, kept);
-                boolean inOrder = !restarted && (consumers.client == null || !mode.leases());
                 for (Call other : earlier) {
-                    check(!inOrder || !other.caller.enqueued, "%s was served before %s", this, other);
+                    check(!isOrdered() || !other.caller.enqueued, "%s was served before %s", this, other);
                 }
             }
         }
 
+        /** A lease that waits at a server has no place in the order. */
+        private boolean isOrdered() {
+            return !restarted && (consumers.client == null || !mode.leases());
+        }
+
         private boolean hasReason(@Nullable Throwable cause) {
             if (cause instanceof CancellationException) {
-                return cancelling;
+                return withdrawing;
             }
             return cause instanceof ClosedException
                     ? closing || caller.owner.isStopped()
@@ -136,7 +154,7 @@ final class RacingCallers {
 
         /** Returns whether the call was withdrawn. */
         boolean cancel() {
-            cancelling = true;
+            withdrawing = true;
             boolean cancelled = caller.cancel(false);
             check(!cancelled || caller.isCancelled(), "%s has a result, although it was cancelled", this);
             return cancelled;
@@ -144,7 +162,7 @@ final class RacingCallers {
 
         /** Blocks as {@code take} does, until the call ends or an interrupt withdraws it. */
         void awaitInterruptibly() {
-            cancelling = true;
+            withdrawing = true;
             try {
                 var unused = caller.await();
             } catch (InterruptedException e) {
@@ -181,20 +199,41 @@ final class RacingCallers {
         return messages.stream().map(message -> message.readBody().sentAtMillis()).toList();
     }
 
-    Call enter(Lifecycle handle, FetchMode mode, int max, Duration wait) {
-        var call = new Call(handle, mode, max, wait);
+    <T> T draw(List<T> choices) {
+        return choices.get(random.nextInt(choices.size()));
+    }
+
+    Call enterAny() {
+        return enter(handle, draw(modes), random.nextInt(3) == 0 ? 2 : 1, draw(WAITS));
+    }
+
+    Call enter(Lifecycle owner, FetchMode mode, int max, Duration wait) {
+        var call = new Call(owner, mode, max, wait);
         calls.add(call);
         consumers.enter(QUEUE, mode, call.caller, wait.toNanos());
         call.entered = true;
         return call;
     }
 
-    /** Cancels one of the calls that have entered, if there is any. */
-    void cancelAny() {
+    /** Cancels one of the open calls, if there is any. Between steps, it may interrupt the call instead. */
+    void withdrawAny() {
         List<Call> open = calls.stream().filter(call -> call.entered && !call.ended).toList();
-        if (!open.isEmpty()) {
-            open.get(random.nextInt(open.size())).cancel();
+        if (open.isEmpty()) {
+            return;
         }
+        Call call = draw(open);
+        if (!threads.stepped || random.nextBoolean()) {
+            call.cancel();
+        } else { // on a thread of its own, because it may block until the scenario takes further steps
+            interrupted.add(Racing.start("interrupted", () -> {
+                Thread.currentThread().interrupt();
+                call.awaitInterruptibly();
+            }));
+        }
+    }
+
+    void sendAny() {
+        send(1 + random.nextInt(2), random.nextBoolean());
     }
 
     /** Sends through another member, or through this one, where an early lease may follow. One thread sends and purges. */
@@ -222,23 +261,37 @@ final class RacingCallers {
         replica.faults = count;
     }
 
+    /** Lets the calls from now on time out. */
+    void limitTimeouts(Duration limit) {
+        mayFail = true;
+        timeout = limit;
+    }
+
+    void endShortWaits() {
+        clock.advance(SHORT_WAIT);
+    }
+
     /** Retires the idle wait queues, as the periodic sweep does. */
     void sweep() {
         consumers.waitQueues.values().removeIf(WaitingCallers::retire);
     }
 
-    void close(Lifecycle handle) {
+    void closeHandle() {
         handle.stop(RacingCallers::closed);
         consumers.onHandleClosed(handle, RacingCallers::closed);
     }
 
-    /** Takes the steps of a node's close. */
-    void closeNode() {
+    /** Takes the first steps of a node's close, which do not block. */
+    void stopNode() {
         closing = true;
         consumers.stop(RacingCallers::closed);
         if (random.nextBoolean()) { // as if the time for the handover had run out
             consumers.waitQueues.values().forEach(waitQueue -> waitQueue.recall(RacingCallers::closed));
         }
+    }
+
+    void closeNode() {
+        stopNode();
         consumers.finish(RacingCallers::closed);
         replica.close();
         consumers.abandon(RacingCallers::closed);
@@ -264,6 +317,11 @@ final class RacingCallers {
         return new ClosedException("closed");
     }
 
+    /** Runs up to this many tasks of the stepped background work. */
+    void step(int tasks) {
+        for (int i = 0; i < tasks && threads.step(); i++) {}
+    }
+
     void awaitRest() throws InterruptedException {
         threads.awaitRest();
     }
@@ -280,6 +338,10 @@ final class RacingCallers {
             replica.faults = 0;
             advance(Duration.ofMillis(100)); // the pause after a failure
         }
+        for (Thread thread : interrupted) {
+            thread.join();
+        }
+        awaitRest();
         checkNobodyIsForgotten();
         advance(Duration.ofSeconds(10));
         for (Call call : calls) {
@@ -290,6 +352,9 @@ final class RacingCallers {
             check(call.ended, "%s never ends", call);
         }
         checkMessages();
+        if (replica.returns == 0) {
+            calls.forEach(RacingCallers::checkOrder);
+        }
         if (!crashed) {
             checkNothingIsHeld();
             sweep();
@@ -309,6 +374,14 @@ final class RacingCallers {
             }
         }
         check(consumers.callerCount(QUEUE) == open, "%d callers are counted, not %d", consumers.callerCount(QUEUE), open);
+    }
+
+    private static void checkOrder(Call call) {
+        for (Call other : call.earlier) {
+            if (call.isOrdered() && !call.kept.isEmpty() && !other.kept.isEmpty()) {
+                check(other.kept.get(0) < call.kept.get(0), "%s got an older message than %s", call, other);
+            }
+        }
     }
 
     private void checkNothingIsHeld() {
@@ -334,7 +407,7 @@ final class RacingCallers {
             excused.addAll(restarted && unknown ? call.offered : List.of());
             inDoubt += !call.mode.leases() && (unknown || call.caller.isCancelled()) ? call.caller.max : 0;
         }
-        for (long number = 1; number <= sent; number++) {
+        for (long number : replica.stored) {
             int places = Collections.frequency(found, number);
             check(places <= 1, "message %d is in %d places", number, places);
             if (places == 0 && number > purged) {

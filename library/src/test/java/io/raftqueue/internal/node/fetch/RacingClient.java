@@ -16,7 +16,7 @@ import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A client for {@link CallersRaces}. Its server holds the leases that wait, and signals messages only after a request to watch. */
+/** A client for {@link RacingCallers}. Its server holds the leases that wait, and signals messages only after a request to watch. */
 final class RacingClient extends RacingReplica implements ClientBackend {
     private final boolean distant;
     private final List<Submission> held = new ArrayList<>();

@@ -24,7 +24,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member for {@link CallersRaces}, with the real queue rules and early leases. One thread applies the commands in order, and
+ * A member for {@link RacingCallers}, with the real queue rules and early leases. One thread applies the commands in order, and
  * responds itself or through a second thread. Messages are known by their numbers, which they carry as their time of sending.
  */
 class RacingReplica extends InMemoryReplica {
@@ -42,9 +42,10 @@ class RacingReplica extends InMemoryReplica {
     private final EarlyLeases<Submission> earlyLeases =
             new EarlyLeases<>(this, () -> false, Submission::command, (calls, due) -> calls.forEach(this::enqueue));
 
-    /** The messages that other members have taken, and those of the responses that were lost. */
+    final List<Long> stored = new ArrayList<>();
     final List<Long> takenByOthers = new ArrayList<>();
 
+    /** The messages of the responses that were lost. */
     final List<Long> lost = new ArrayList<>();
 
     /** How many more fetches and returns may fail. */
@@ -116,7 +117,7 @@ class RacingReplica extends InMemoryReplica {
             }
             returns += isReturn ? 1 : 0;
             Result result = applyAt(command, position);
-            Executor thread = random.nextInt(4) == 0 ? responder : Runnable::run;
+            Executor thread = random.nextInt(3) == 0 ? responder : Runnable::run;
             thread.execute(() -> respond(call, result, fault == Fault.RESPONSE_LOST));
         }
     }
@@ -132,6 +133,9 @@ class RacingReplica extends InMemoryReplica {
     private Result applyAt(Command command, int position) {
         applying = position;
         Result result = apply(command);
+        if (command instanceof Command.SendAll send) {
+            send.messages().forEach(body -> stored.add(body.sentAtMillis()));
+        }
         committed = Math.max(committed, position);
         lastEmpty = ready() == 0 ? position : lastEmpty;
         return result;
