@@ -20,7 +20,14 @@ class CallerEventRaces {
         node.checkAtRest();
     }
 
-    @Race(schedules = 150)
+    @Race(schedules = 100)
+    void aCallerEntersDuringAClose(SplittableRandom random) throws InterruptedException {
+        RacingCallers node = prepare(random, random.nextInt(3) / 2, 0);
+        together(node::enterAny, random.nextInt(3) == 0 ? node::stopNode : node::closeHandle);
+        node.checkAtRest();
+    }
+
+    @Race(schedules = 100)
     void aCallerEntersDuringAnotherEvent(SplittableRandom random) throws InterruptedException {
         RacingCallers node = prepare(random, random.nextInt(2), random.nextInt(3) / 2);
         together(node::enterAny, anotherEvent(node));
