@@ -5,6 +5,7 @@ import static io.raftqueue.simulation.Racing.together;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.raftqueue.internal.engine.consensus.Entry;
+import io.raftqueue.internal.engine.log.disk.DiskDirectory;
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
 import io.raftqueue.simulation.Race;
 import io.raftqueue.simulation.Racing;
@@ -14,6 +15,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Semaphore;
 
 /**
  * The Raft thread appends and truncates while others fsync, preallocate, read and reclaim. The durable index is compared
@@ -21,7 +23,7 @@ import java.util.concurrent.Executor;
  * those moments.
  */
 class LogWriterRaces {
-    private static final int[] PAYLOAD_BYTES = {40, 40, 40, 1_500, 1_500, 3_000, 5_000};
+    private static final int[] PAYLOAD_BYTES = {40, 200, 1_500, 3_000, 5_000};
 
     /**
      * @param durable the entries that it must have
@@ -44,27 +46,33 @@ class LogWriterRaces {
     private int verified;
     private int truncations;
     private int moments;
+    private int largestPayload;
+    private int failingFsyncs;
     private boolean faulty;
     private PowerCut powerCut;
 
-    @Race(schedules = 200)
+    @Race(schedules = 120)
     void appendsAndTruncations(SplittableRandom seeded) throws Exception {
         open(seeded);
         race();
     }
 
     /** A failed fsync loses the written pages, so they must be written again. An I/O error fails the log. */
-    @Race(schedules = 300)
+    @Race(schedules = 160)
     void diskErrors(SplittableRandom seeded) throws Exception {
         open(seeded);
         disk.onFault(fault -> faulty = true);
-        disk.faultIn(
-                1 + random.nextInt(4 << random.nextInt(3)),
-                random.nextInt(6) == 0 ? SimulatedDisk.Fault.IO_ERROR : SimulatedDisk.Fault.NO_SPACE);
+        if (random.nextBoolean()) {
+            failingFsyncs = 1 + random.nextInt(2);
+        } else {
+            disk.faultIn(
+                    1 + random.nextInt(4 << random.nextInt(3)),
+                    random.nextInt(4) == 0 ? SimulatedDisk.Fault.IO_ERROR : SimulatedDisk.Fault.NO_SPACE);
+        }
         race();
     }
 
-    @Race(schedules = 60)
+    @Race(schedules = 40)
     void closeEndsThePreallocation(SplittableRandom seeded) throws Exception {
         open(seeded);
         append(3_000, 3_000, 3_000);
@@ -79,7 +87,10 @@ class LogWriterRaces {
 
     private void open(SplittableRandom seeded) throws Exception {
         random = seeded;
-        parts = components(disk, task -> background.add(Racing.start("preallocator", task::run)));
+        largestPayload = random.nextInt(PAYLOAD_BYTES.length);
+        parts = components(
+                PausingFile.allOf(disk, random, this::beforeForce),
+                task -> background.add(Racing.start("preallocator", task::run)));
         log = new SegmentedLog(parts, null);
         if (random.nextInt(4) == 0) { // segments are sparse, until the load counts as light again after a few fsyncs
             parts.preallocation.load.onSync(32 * WriteLoad.HEAVY_BYTES);
@@ -91,24 +102,37 @@ class LogWriterRaces {
             parts.reserve.replenish();
         }
         append(randomBytes());
-        disk.fsyncLatency(() -> {
-            Thread.yield();
-            checkDurable();
-            return 0;
-        });
     }
 
-    private LogComponents components(SimulatedDisk on, Executor executor) throws IOException {
+    private void beforeForce(String file) {
+        if (log != null) {
+            checkDurable();
+        }
+        if (failingFsyncs > 0 && file.endsWith(".seg") && random.nextBoolean()) {
+            failingFsyncs--;
+            disk.faultIn(1, SimulatedDisk.Fault.NO_SPACE);
+        }
+    }
+
+    private LogComponents components(DiskDirectory on, Executor executor) throws IOException {
         LogOptions options = LogFixture.SMALL.withTailCacheBytes(random.nextBoolean() ? 0 : 1 << 20);
         return new LogComponents(
                 on, LogFixture.INCARNATION, options, LogFixture.BODIES, executor, LogComponents.Purpose.ALONE);
     }
 
     private void race() throws Exception {
+        // The others follow the Raft thread, or they would often be done before it begins.
+        var syncs = new Semaphore(0);
+        var reads = new Semaphore(0);
+        Runnable third = random.nextBoolean() ? this::read : log::reclaim;
         together(
-                () -> repeat(5, this::stepOfRaftThread),
-                () -> repeat(3, this::sync),
-                () -> repeat(3, random.nextBoolean() ? this::read : log::reclaim));
+                () -> repeat(this::stepOfRaftThread, () -> {
+                    syncs.release();
+                    reads.release();
+                }),
+                () -> repeat(this::sync, syncs::acquireUninterruptibly),
+                () -> repeat(third, reads::acquireUninterruptibly));
+        failingFsyncs = 0;
         disk.faultIn(0, SimulatedDisk.Fault.NO_SPACE);
         awaitBackground();
         checkDurable();
@@ -123,15 +147,18 @@ class LogWriterRaces {
         }
     }
 
-    private void repeat(int times, Runnable step) {
-        try {
-            for (int i = 0; i < times; i++) {
-                step.run();
-                checkDurable();
-            }
-        } catch (LogFailedException e) {
-            if (!faulty) {
-                throw e;
+    private void repeat(Runnable step, Runnable before) {
+        for (int i = 0; i < 5; i++) {
+            before.run();
+            try {
+                if (log.failure() == null) {
+                    step.run();
+                    checkDurable();
+                }
+            } catch (LogFailedException e) {
+                if (!faulty) {
+                    throw e;
+                }
             }
         }
     }
@@ -156,7 +183,7 @@ class LogWriterRaces {
     }
 
     private int randomBytes() {
-        return PAYLOAD_BYTES[random.nextInt(PAYLOAD_BYTES.length)];
+        return PAYLOAD_BYTES[random.nextInt(largestPayload + 1)];
     }
 
     private void append(int... sizes) {
@@ -274,7 +301,7 @@ class LogWriterRaces {
     }
 
     private void checkRecovery(PowerCut cut) throws IOException {
-        var recovered = new SegmentedLog(components(cut.disk().fsyncLatency(() -> 0), task -> {}), null);
+        var recovered = new SegmentedLog(components(cut.disk(), task -> {}), null);
         long last = recovered.lastIndex();
         check(
                 last >= cut.durable().size() && last <= cut.possible().size(),

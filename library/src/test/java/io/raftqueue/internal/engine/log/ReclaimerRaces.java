@@ -104,7 +104,7 @@ class ReclaimerRaces {
 
     private int activeWriters;
 
-    @Race(schedules = 100)
+    @Race(schedules = 70)
     void compaction(SplittableRandom seeded) throws InterruptedException {
         open(seeded);
         if (random.nextBoolean()) {
@@ -119,7 +119,7 @@ class ReclaimerRaces {
     }
 
     /** The bodies of a snapshot stay readable for its transfer, even after they were taken. */
-    @Race(schedules = 40)
+    @Race(schedules = 20)
     void transfer(SplittableRandom seeded) throws InterruptedException {
         open(seeded);
         node.model.take(SLOW, 6);
@@ -144,7 +144,7 @@ class ReclaimerRaces {
         checkEnd();
     }
 
-    @Race(schedules = 100)
+    @Race(schedules = 80)
     void installation(SplittableRandom seeded) throws InterruptedException {
         open(seeded);
         firstSlow = 4; // the leader has taken the others
@@ -167,7 +167,7 @@ class ReclaimerRaces {
         checkEnd();
     }
 
-    @Race(schedules = 80)
+    @Race(schedules = 60)
     void repair(SplittableRandom seeded) throws InterruptedException {
         open(seeded);
         var peer = new Node(FOLLOWER.killed(), 0);

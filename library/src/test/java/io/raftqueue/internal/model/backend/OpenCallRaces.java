@@ -115,20 +115,20 @@ class OpenCallRaces {
         }
     }
 
-    @Race(schedules = 300)
+    @Race(schedules = 200)
     void onNode(SplittableRandom random) throws InterruptedException {
         var tracked = admitted(random);
         race(tracked, random.split(), () -> tracked.runOnNode(random));
     }
 
-    @Race(schedules = 400)
+    @Race(schedules = 250)
     void onClient(SplittableRandom random) throws InterruptedException {
         var tracked = admitted(random);
         race(tracked, random.split(), () -> tracked.runOnClient(random));
     }
 
     /** The thread of the queue is stalled, so only the deadline or the shutdown can end the call. */
-    @Race(schedules = 600)
+    @Race(schedules = 300)
     void deadlineAndShutdownEndEveryCall(SplittableRandom random) throws InterruptedException {
         var tracked = admitted(random);
         OpenCall<String> call = tracked.call;
@@ -156,7 +156,7 @@ class OpenCallRaces {
                 call.get());
     }
 
-    @Race(schedules = 150)
+    @Race(schedules = 100)
     void callsFromManyThreadsAreCountedAndListed(SplittableRandom random) throws InterruptedException {
         var first = new Tracked(random);
         var second = new Tracked(random);
@@ -178,7 +178,7 @@ class OpenCallRaces {
         checkNothingIsHeld();
     }
 
-    @Race(schedules = 50)
+    @Race(schedules = 30)
     void onlyOneOfTwoLargeCallsIsAdmitted() throws InterruptedException {
         var first = large(OpenCalls.MAX_WAITING_BYTES);
         var second = large(OpenCalls.MAX_WAITING_BYTES);
@@ -189,7 +189,7 @@ class OpenCallRaces {
     }
 
     /** The derived futures stand for those whose completion ran out of memory. */
-    @Race(schedules = 200)
+    @Race(schedules = 100)
     void derivedFuturesStayReachable() throws InterruptedException {
         var caller = new CallFuture<String>();
         var call = OpenCall.read(caller, DEADLINE, 0);

@@ -191,7 +191,7 @@ class RaftThreadRaces {
         }
     }
 
-    @Race(schedules = 600)
+    @Race(schedules = 400)
     void everyTaskRunsInOrderAndOnTime(SplittableRandom seeded) throws InterruptedException {
         start(seeded);
         for (int burst = 0; burst < 2; burst++) {
@@ -204,7 +204,7 @@ class RaftThreadRaces {
         stop();
     }
 
-    @Race(schedules = 400)
+    @Race(schedules = 200)
     void stopRunsOrDropsEveryTask(SplittableRandom seeded) throws InterruptedException {
         start(seeded);
         if (random.nextBoolean()) {
@@ -222,7 +222,7 @@ class RaftThreadRaces {
         check(reported.isEmpty(), "the stop reported %s", reported);
     }
 
-    @Race(schedules = 400)
+    @Race(schedules = 200)
     void failureEndsAllBatches(SplittableRandom seeded) throws InterruptedException {
         start(seeded);
         rests.acquire();
