@@ -9,6 +9,7 @@ import io.raftqueue.internal.engine.consensus.InternalEntryCodec;
 import io.raftqueue.internal.engine.consensus.Member;
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
 import io.raftqueue.simulation.Race;
+import io.raftqueue.simulation.Racing;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -154,12 +155,7 @@ class ReclaimerRaces {
                 damaged = true;
                 node.log.discardBodies();
             }
-            IncomingSnapshot incoming = node.log.receiveSnapshot();
-            while (!incoming.complete()) {
-                int from = (int) incoming.offset();
-                incoming.write(from, Arrays.copyOfRange(TRANSFER, from, Math.min(TRANSFER.length, from + 600)));
-            }
-            node.model.load(incoming.install());
+            node.model.load(receive().install());
             damaged = false;
             lastKept = node.model.queues.get(KEPT)[1] - 1;
             stepOfRaftThread();
@@ -178,13 +174,35 @@ class ReclaimerRaces {
             flipBitOf(1 + random.nextInt(6));
         }
         race(this::publishAndReclaim, () -> {
-            for (LogVerifier pass = node.log.newVerifier(); !pass.isComplete(); ) {
-                pass.verify(1 << 20);
-            }
+            verify();
             repairFrom(peer);
         });
         repairFrom(peer); // compaction may have been the first to find the damage
         checkEnd();
+    }
+
+    /** A read that fails while the damage ends must not take the message for one that is no longer stored. */
+    @Race(schedules = 120)
+    void endOfDamage(SplittableRandom seeded) throws InterruptedException {
+        open(seeded);
+        long id = 1 + random.nextInt(4);
+        damaged = true;
+        Racing.Actor end;
+        if (random.nextBoolean()) {
+            node.log.discardBodies();
+            IncomingSnapshot incoming = receive();
+            end = incoming::install;
+        } else {
+            var peer = new Node(FOLLOWER.killed(), 0);
+            flipBitOf(id);
+            verify();
+            end = () -> {
+                repairFrom(peer);
+                node.log.reclaim();
+            };
+        }
+        Racing.Actor reader = () -> read(KEPT, id, () -> true);
+        together(reader, reader, reader, reader, end);
     }
 
     private static SimulatedDisk history(boolean ofLeader) {
@@ -227,6 +245,21 @@ class ReclaimerRaces {
             if (at >= 0) {
                 node.disk.flip(name, at, 1);
             }
+        }
+    }
+
+    private IncomingSnapshot receive() {
+        IncomingSnapshot incoming = node.log.receiveSnapshot();
+        while (!incoming.complete()) {
+            int from = (int) incoming.offset();
+            incoming.write(from, Arrays.copyOfRange(TRANSFER, from, Math.min(TRANSFER.length, from + 600)));
+        }
+        return incoming;
+    }
+
+    private void verify() {
+        for (LogVerifier pass = node.log.newVerifier(); !pass.isComplete(); ) {
+            pass.verify(1 << 20);
         }
     }
 
