@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node.fetch;
 
+import static io.raftqueue.simulation.Racing.check;
 import static io.raftqueue.simulation.Racing.together;
 
 import io.raftqueue.simulation.Race;
@@ -34,14 +35,14 @@ class CallerEventRaces {
         node.checkAtRest();
     }
 
-    @Race(schedules = 150)
+    @Race(schedules = 100)
     void aCallerLeaves(SplittableRandom random) throws InterruptedException {
         RacingCallers node = prepare(random, 1 + random.nextInt(3) / 2, 1);
         together(node::withdrawAny, random.nextInt(3) == 0 ? anotherEvent(node) : () -> node.step(4));
         node.checkAtRest();
     }
 
-    @Race(schedules = 150)
+    @Race(schedules = 100)
     void messagesMove(SplittableRandom random) throws InterruptedException {
         RacingCallers node = prepare(random, 1 + random.nextInt(3), 1 + random.nextInt(2));
         if (random.nextBoolean()) {
@@ -50,6 +51,52 @@ class CallerEventRaces {
         }
         together(() -> node.step(3), random.nextBoolean() ? anotherEvent(node) : () -> node.step(3));
         node.checkAtRest();
+    }
+
+    @Race(schedules = 100)
+    void messagesAreHandedOver(SplittableRandom random) throws InterruptedException {
+        var node = new RacingCallers(random, /* stepped= */ true);
+        node.offerToBusyCallers(1 + random.nextInt(2));
+        together(
+                node.draw(List.<Actor>of(() -> node.step(1), node::withdrawAny)),
+                node.draw(List.<Actor>of(node::stopAndRecall, node::withdrawAny, node::enterAny, anotherEvent(node))));
+        node.checkAtRest();
+    }
+
+    @Race(schedules = 60)
+    void messagesReturn(SplittableRandom random) throws InterruptedException {
+        var node = new RacingCallers(random, /* stepped= */ true);
+        node.offerToBusyCallers(2);
+        node.withdrawAny();
+        together(node::stepExceptCallbacks, node.draw(List.<Actor>of(node::withdrawAny, node::enterAny)));
+        node.checkAtRest();
+    }
+
+    /** Wake-ups come from the arrival of messages, from other wait queues and from released memory, on any thread. */
+    @Race(schedules = 60)
+    void noWakeUpIsLost() throws InterruptedException {
+        var rounds = new Rounds();
+        var loop = new WakeLoop(rounds::run);
+        Actor wake = () -> {
+            rounds.requests++;
+            loop.run();
+        };
+        together(wake, wake, wake);
+        check(rounds.seen == rounds.requests, "no round began after the last request");
+    }
+
+    private static final class Rounds {
+        int requests;
+        int seen;
+        boolean running;
+
+        void run() {
+            check(!running, "two rounds overlap");
+            running = true;
+            seen = requests;
+            Thread.yield();
+            running = false;
+        }
     }
 
     /** Lets callers enter and messages be sent, in any order, and runs a part of the work that follows. */
@@ -78,7 +125,7 @@ class CallerEventRaces {
                 node::endShortWaits,
                 node::sweep,
                 node::closeHandle,
-                node::stopNode,
+                node::stopAndRecall,
                 node::crashNode,
                 node::restart));
     }

@@ -54,6 +54,7 @@ final class RacingCallers {
     /** Whether the scenario gives calls a reason to fail, other than their cancellation or a close. */
     private boolean mayFail;
 
+    private boolean busy;
     private boolean injectsFaults;
     private boolean closing;
     private boolean crashed;
@@ -102,7 +103,7 @@ final class RacingCallers {
             this.mode = mode;
             this.wait = wait;
             calls.stream().filter(call -> call.entered && call.mode.equals(mode)).forEach(earlier::add);
-            Executor completion = random.nextInt(3) == 0 ? callbacks : Runnable::run;
+            Executor completion = busy || random.nextInt(3) == 0 ? callbacks : Runnable::run;
             caller = new Caller<>(owner, max, timeout.toNanos(), completion, this::convert);
             var unused = caller.whenComplete(this::onEnd);
         }
@@ -215,6 +216,21 @@ final class RacingCallers {
         return call;
     }
 
+    /** Fetches messages for new callers whose thread has yet to accept them, as far as the memory allows. */
+    void offerToBusyCallers(int count) {
+        busy = true;
+        send(2 * count + 1, false);
+        for (int i = 0; i < count; i++) {
+            enterAny();
+        }
+        busy = false;
+        stepExceptCallbacks();
+    }
+
+    void stepExceptCallbacks() {
+        while (threads.stepExcept(callbacks)) {}
+    }
+
     /** Cancels one of the open calls, if there is any. Between steps, it may interrupt the call instead. */
     void withdrawAny() {
         List<Call> open = calls.stream().filter(call -> call.entered && !call.ended).toList();
@@ -281,17 +297,24 @@ final class RacingCallers {
         consumers.onHandleClosed(handle, RacingCallers::closed);
     }
 
-    /** Takes the first steps of a node's close, which do not block. */
+    /** Takes the first step of a node's close. */
     void stopNode() {
         closing = true;
         consumers.stop(RacingCallers::closed);
-        if (random.nextBoolean()) { // as if the time for the handover had run out
-            consumers.waitQueues.values().forEach(waitQueue -> waitQueue.recall(RacingCallers::closed));
-        }
+    }
+
+    /** Takes the steps of a node's close up to the end of the time for handing over messages, without that wait. */
+    void stopAndRecall() {
+        stopNode();
+        consumers.waitQueues.values().forEach(waitQueue -> waitQueue.recall(RacingCallers::closed));
     }
 
     void closeNode() {
-        stopNode();
+        if (random.nextBoolean()) {
+            stopNode();
+        } else {
+            stopAndRecall();
+        }
         consumers.finish(RacingCallers::closed);
         replica.close();
         consumers.abandon(RacingCallers::closed);

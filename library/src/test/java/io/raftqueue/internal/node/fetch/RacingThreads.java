@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Queue;
 import java.util.SplittableRandom;
 import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The background work of one schedule. Its threads exist only while they have tasks, so that the schedule can come to rest. If it
@@ -59,8 +60,12 @@ final class RacingThreads {
 
     /** Runs the next task of any executor that is not running one. Returns false if there is none. */
     boolean step() {
+        return stepExcept(null);
+    }
+
+    boolean stepExcept(@Nullable Executor busy) {
         List<Serial> ready = executors.stream()
-                .filter(executor -> !executor.running && !executor.tasks.isEmpty())
+                .filter(executor -> executor != busy && !executor.running && !executor.tasks.isEmpty())
                 .toList();
         if (ready.isEmpty()) {
             return false;
