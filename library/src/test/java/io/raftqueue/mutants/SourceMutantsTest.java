@@ -55,7 +55,10 @@ class SourceMutantsTest {
                 change("node/fetch/MessagesInTransit", "callers.leave(caller);", "")),
         FETCH_OVERTAKES_RETURNED_MESSAGES(
                 "node.PutBackTest#nextPollDoesNotOvertakeAReturningMessage",
-                change("node/fetch/WaitingCallers", "!line.isEmpty() && !fetches.mayReturnSurplus()", "!line.isEmpty()")),
+                change(
+                        "node/fetch/WaitingCallers",
+                        "!line.isEmpty() && !fetches.mayReturnSurplus()",
+                        "!line.isEmpty()")),
         LEADERLESS_TAKE_FAILS_WAITERS(
                 "node.WaitingCallersTest#waitersOutliveATimeWithoutALeader",
                 change(

@@ -66,7 +66,8 @@ class CallersRaces {
         node.send(count, false);
         List<Long> received = new ArrayList<>();
         for (int round = 0; received.size() < count; round++) {
-            Call call = node.enter(new Lifecycle(), mode, 1 + random.nextInt(2), random.nextBoolean() ? Duration.ZERO : LONG_WAIT);
+            Call call = node.enter(
+                    new Lifecycle(), mode, 1 + random.nextInt(2), random.nextBoolean() ? Duration.ZERO : LONG_WAIT);
             boolean withdraws = round < 4 && random.nextInt(3) > 0;
             if (withdraws) {
                 linger();

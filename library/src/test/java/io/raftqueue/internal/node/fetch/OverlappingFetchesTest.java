@@ -82,7 +82,9 @@ class OverlappingFetchesTest {
         emptyTheFirstFetch(MINUTE, 1, 1);
         replica.commitRemote(send(3));
         applyNext();
-        assertThat(replica.uncommitted()).as("only the take of the later caller").isEqualTo(1);
+        assertThat(replica.uncommitted())
+                .as("only the take of the later caller")
+                .isEqualTo(1);
         replica.commit();
         applyNext();
         assertThat(outcomes()).containsExactly("1 messages", "pending");
@@ -366,7 +368,9 @@ class OverlappingFetchesTest {
     private List<String> outcomes() {
         return IntStream.range(0, callers.size())
                 .mapToObj(this::outcome)
-                .map(outcome -> outcome instanceof String text ? text : outcome.getClass().getSimpleName())
+                .map(outcome -> outcome instanceof String text
+                        ? text
+                        : outcome.getClass().getSimpleName())
                 .toList();
     }
 

@@ -102,7 +102,9 @@ final class RacingCallers {
         private Call(Lifecycle owner, FetchMode mode, int max, Duration wait) {
             this.mode = mode;
             this.wait = wait;
-            calls.stream().filter(call -> call.entered && call.mode.equals(mode)).forEach(earlier::add);
+            calls.stream()
+                    .filter(call -> call.entered && call.mode.equals(mode))
+                    .forEach(earlier::add);
             Executor completion = busy || random.nextInt(3) == 0 ? callbacks : Runnable::run;
             caller = new Caller<>(owner, max, timeout.toNanos(), completion, this::convert);
             var unused = caller.whenComplete(this::onEnd);
@@ -197,7 +199,9 @@ final class RacingCallers {
     }
 
     private static List<Long> numbers(List<FetchedMessage> messages) {
-        return messages.stream().map(message -> message.readBody().sentAtMillis()).toList();
+        return messages.stream()
+                .map(message -> message.readBody().sentAtMillis())
+                .toList();
     }
 
     <T> T draw(List<T> choices) {
@@ -233,7 +237,8 @@ final class RacingCallers {
 
     /** Cancels one of the open calls, if there is any. Between steps, it may interrupt the call instead. */
     void withdrawAny() {
-        List<Call> open = calls.stream().filter(call -> call.entered && !call.ended).toList();
+        List<Call> open =
+                calls.stream().filter(call -> call.entered && !call.ended).toList();
         if (open.isEmpty()) {
             return;
         }
@@ -396,7 +401,11 @@ final class RacingCallers {
                 check(replica.ready() == 0, "%s waits beside a ready message", call);
             }
         }
-        check(consumers.callerCount(QUEUE) == open, "%d callers are counted, not %d", consumers.callerCount(QUEUE), open);
+        check(
+                consumers.callerCount(QUEUE) == open,
+                "%d callers are counted, not %d",
+                consumers.callerCount(QUEUE),
+                open);
     }
 
     private static void checkOrder(Call call) {
@@ -424,7 +433,10 @@ final class RacingCallers {
         for (Call call : calls) {
             found.addAll(call.putBack ? List.of() : call.kept);
             for (long number : call.kept) {
-                check(!call.mode.leases() || number <= purged || leased.contains(number), "%s has lost its lease", call);
+                check(
+                        !call.mode.leases() || number <= purged || leased.contains(number),
+                        "%s has lost its lease",
+                        call);
             }
             boolean unknown = call.failure instanceof OutcomeUnknownException;
             excused.addAll(restarted && unknown ? call.offered : List.of());
@@ -435,7 +447,10 @@ final class RacingCallers {
             check(places <= 1, "message %d is in %d places", number, places);
             if (places == 0 && number > purged) {
                 check(crashed || excused.contains(number), "message %d has reached nobody", number);
-                check(leased.contains(number) || inDoubt-- > 0, "no caller was told that message %d may be lost", number);
+                check(
+                        leased.contains(number) || inDoubt-- > 0,
+                        "no caller was told that message %d may be lost",
+                        number);
             }
         }
     }
