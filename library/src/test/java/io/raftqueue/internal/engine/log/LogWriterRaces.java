@@ -240,7 +240,9 @@ class LogWriterRaces {
     }
 
     private static boolean same(Entry actual, Entry expected) {
-        return actual != null && actual.term() == expected.term() && Arrays.equals(actual.payload(), expected.payload());
+        return actual != null
+                && actual.term() == expected.term()
+                && Arrays.equals(actual.payload(), expected.payload());
     }
 
     private void checkDurable() {

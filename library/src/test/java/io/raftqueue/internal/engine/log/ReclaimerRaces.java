@@ -356,7 +356,10 @@ class ReclaimerRaces {
         node.log.publish(node.draft());
         LogFixture.reclaim(node.log, 3);
         node.checkBodies("after more compaction");
-        check(!node.log.damage().status().exists(), "damage is recorded: %s", node.log.damage().status());
+        check(
+                !node.log.damage().status().exists(),
+                "damage is recorded: %s",
+                node.log.damage().status());
         node.log.close();
         node.directory.close();
         check(node.disk.open() == 0, "%d files are still open", node.disk.open());

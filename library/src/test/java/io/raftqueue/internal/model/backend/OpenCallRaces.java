@@ -136,16 +136,14 @@ class OpenCallRaces {
         int before = random.nextInt(3);
         int during = 1 + random.nextInt(3);
         tracked.advance(before);
-        together(
-                () -> tracked.advance(during),
-                () -> {
-                    if (closes) {
-                        close();
-                    } else {
-                        tick(DEADLINE);
-                    }
-                    check(call.caller.isDone(), "the call is still open, in stage %s", call.get());
-                });
+        together(() -> tracked.advance(during), () -> {
+            if (closes) {
+                close();
+            } else {
+                tick(DEADLINE);
+            }
+            check(call.caller.isDone(), "the call is still open, in stage %s", call.get());
+        });
         if (tracked.applied) {
             tracked.checkNotReportedAsNotApplied();
         }

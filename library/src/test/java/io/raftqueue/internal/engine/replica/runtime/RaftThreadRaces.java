@@ -274,8 +274,10 @@ class RaftThreadRaces {
         check(callsInProgress == 0, "a peer is blocked while the Raft thread sleeps");
         check(thrown == null, "the Raft thread sleeps after a failure");
         check(!core.hasOpenTasks, "a task ran, but its batch did not end");
-        List<Kind> waiting =
-                tasks.stream().filter(task -> task.runs == 0).map(task -> task.kind).toList();
+        List<Kind> waiting = tasks.stream()
+                .filter(task -> task.runs == 0)
+                .map(task -> task.kind)
+                .toList();
         check(
                 waiting.size() < core.awaited && waiting.stream().allMatch(Kind.COMMAND::equals),
                 "the Raft thread sleeps for %d ms beside %s",
