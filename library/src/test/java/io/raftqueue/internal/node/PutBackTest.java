@@ -91,8 +91,9 @@ class PutBackTest extends SingleNodeTestBase {
     void nextPollDoesNotOvertakeAReturningMessage() {
         queue.sendAll(List.of("first", "second"));
         takeAndCancel();
+        CompletableFuture<String> next = queue.pollAsync();
         replica.release();
-        assertThat(queue.poll()).isEqualTo("first");
+        assertThat(next.join()).isEqualTo("first");
         assertThat(queue.poll()).isEqualTo("second");
     }
 

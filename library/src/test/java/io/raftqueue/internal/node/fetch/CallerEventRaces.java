@@ -90,6 +90,7 @@ class CallerEventRaces {
         int seen;
         boolean running;
 
+        @SuppressWarnings("ThreadPriorityCheck") // a point at which Fray may switch threads
         void run() {
             check(!running, "two rounds overlap");
             running = true;

@@ -110,6 +110,7 @@ final class RacingCallers {
             var unused = caller.whenComplete(this::onEnd);
         }
 
+        @SuppressWarnings("ThreadPriorityCheck") // a point at which Fray may switch threads
         private List<FetchedMessage> convert(List<FetchedMessage> messages) {
             checkNoLockIsHeld();
             offered = numbers(messages);

@@ -42,6 +42,7 @@ final class RacingThreads {
             }
         }
 
+        @SuppressWarnings("ThreadPriorityCheck") // a point at which Fray may switch threads
         private void drain() {
             while (!tasks.isEmpty()) {
                 Thread.yield();
