@@ -3,12 +3,14 @@ package io.raftqueue.internal.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.raftqueue.Handler;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.base.time.ManualClock;
 import io.raftqueue.internal.node.SingleNodeFixture.AccessMode;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -49,6 +51,31 @@ class BusyWorkerTest {
         }
 
         await().untilAsserted(() -> assertThat(handled).hasValue(10));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"MEMBER", "CLIENT"})
+    void newMessagesGoToAFreeHandlerAfterABacklog(AccessMode mode) {
+        fixture = new SingleNodeFixture(mode, clock, 1 << 20, LARGE);
+        RaftQueue<byte[]> jobs = queue("jobs");
+        jobs.sendAll(Collections.nCopies(200, new byte[0]));
+        Handler<byte[]> handler = job -> {
+            if (job.payload().length > 0) {
+                started.incrementAndGet();
+                mayReturn.await();
+            }
+        };
+        jobs.subscribe(WorkerOptions.of(2).prefetch(20), handler);
+        advanceUntil(() -> fixture.replica.queueStats("jobs").deliveries().acked() == 200);
+        for (int running : new int[] {1, 2}) {
+            jobs.send(new byte[1]);
+            await().until(() -> started.get() == running);
+        }
+        jobs.subscribe(1, handler);
+
+        jobs.send(new byte[1]);
+
+        await().untilAsserted(() -> assertThat(started).hasValue(3));
     }
 
     @ParameterizedTest

@@ -152,8 +152,8 @@ final class InvocationBuffer<M extends HeldMessage> implements Iterable<Invocati
         }
     }
 
-    boolean awaitsSettlement() {
-        return !unconfirmed.isEmpty();
+    int awaitedSettlements() {
+        return unconfirmed.size();
     }
 
     /** Removes the messages that are behind these in their runs, and returns them. */

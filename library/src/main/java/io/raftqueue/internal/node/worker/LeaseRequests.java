@@ -91,11 +91,6 @@ final class LeaseRequests<M extends HeldMessage> {
         open.forEach(this::cancel);
     }
 
-    /** Spares the newer requests, whose messages may be on their way. */
-    void cancelOlderThan(long nanos, long now) {
-        open.stream().filter(request -> now - request.requestedAt >= nanos).forEach(this::cancel);
-    }
-
     private void cancel(LeaseRequest request) {
         if (request.state != LeaseRequest.State.CANCELLED) {
             request.state = LeaseRequest.State.CANCELLED;

@@ -94,7 +94,7 @@ final class WorkerMachine<M extends HeldMessage> {
     /** The last request that was made while the worker held nothing. If it gets no message, the worker is idle. */
     private @Nullable LeaseRequest idleCheck;
 
-    /** When to look for prefetched messages, or the requests of a fixed prefetch, that have waited too long. */
+    /** When to look for prefetched messages that have waited too long. */
     private final Deadline prefetchCheck = new Deadline();
 
     /** The earliest {@link #tick} that was requested. */
@@ -296,8 +296,8 @@ final class WorkerMachine<M extends HeldMessage> {
     // Events from the queue
 
     /**
-     * Says, before an event, whether the queue has ready messages. Without them, the worker requests nothing while all handlers
-     * are busy. The request would wait, and take the next message from a free handler elsewhere.
+     * Says, before an event, whether the queue has ready messages. With a fixed prefetch, a request that no free handler
+     * needs is made only then, and never waits, because it would take the next message from a free handler elsewhere.
      */
     void onQueueState(boolean hasReadyMessages) {
         queueIsEmpty = !hasReadyMessages;
@@ -550,11 +550,7 @@ final class WorkerMachine<M extends HeldMessage> {
         requests.tick(now);
         tenants.tick(now);
         if (prefetchCheck.expire(now)) {
-            if (prefetch.isAutomatic()) {
-                releaseStalePrefetch(now);
-            } else if (freeSlots() == 0 && queueIsEmpty) { // see onQueueState
-                requests.cancelOlderThan(prefetch.patienceNanos() / 2, now);
-            }
+            releaseStalePrefetch(now);
         }
         if (extensions.pollCheck(now)) {
             enforceMaxRun(now);
@@ -572,7 +568,7 @@ final class WorkerMachine<M extends HeldMessage> {
                 invocation -> invocation.prefetched && now - invocation.arrivedAt >= patience);
         if (!stale.isEmpty()) {
             prefetch.restart();
-            requests.cancelOlderThan(0, now); // each of them would lease these messages again
+            requests.cancelAll(); // each of them would lease these messages again
             release(stale, now);
         }
     }
@@ -684,7 +680,7 @@ final class WorkerMachine<M extends HeldMessage> {
     /** Returns whether a handler may start the first invocation. If its lease may have expired, it is renewed first. */
     private boolean canStartFirst(long now) {
         Invocation<M> first = firstIntact(now);
-        boolean heldBack = shedding || suspects.holdsHandlers() || (isSequential() && buffer.awaitsSettlement());
+        boolean heldBack = shedding || suspects.holdsHandlers() || (isSequential() && buffer.awaitedSettlements() > 0);
         if (first == null || heldBack || buffer.ready(now) == 0 || tenants.exceedsShare(first, concurrency, now)) {
             return false;
         }
@@ -743,18 +739,20 @@ final class WorkerMachine<M extends HeldMessage> {
         }
         tenants.limitPrefetch(concurrency, now);
         int slots = concurrency - tasks.running().size() - buffer.size();
-        int window = slots <= 0 && queueIsEmpty ? 0 : prefetch.window(concurrency, buffer, now);
+        int window = prefetch.window(concurrency, buffer, now);
         int forSlots =
                 slots * batchSize + (slots < 0 || buffer.isFilling(now) ? buffer.lastRoom() : 0) - requests.messages();
         // A slot is free once its handler returns, so leasing overlaps with settling, but only up to a limit.
         int unsettled = (settlements.messages() + batchSize - 1) / batchSize * batchSize;
         int ahead = Math.max(0, window - buffer.followers() * batchSize);
         int wanted = forSlots + ahead - Math.max(0, unsettled - concurrency * batchSize - 2 * window);
-        // A free handler elsewhere may get the ready message first, and then also deserves the next one.
-        boolean onlyReady = !prefetch.isAutomatic() && freeSlots() == 0 && sizing.isDrained() && requests.isEmpty();
         for (int max = sizing.next(wanted, forSlots, window, concurrency, requests.size());
                 max > 0;
                 max = sizing.next(wanted, forSlots, window, concurrency, requests.size())) {
+            boolean onlyReady = !prefetch.isAutomatic() && !isHandlerLeft(forSlots);
+            if (onlyReady && !expectsReadyMessages()) {
+                return;
+            }
             flushAcks(now); // an ack travels with the lease, and may unblock the next message of its group
             long waitNanos = Math.min(buffer.fillRemaining(now), pausesWhenIdle ? BUSY_WAIT_NANOS : Long.MAX_VALUE);
             request(max, onlyReady ? 0 : waitNanos, max > forSlots, window, now);
@@ -764,6 +762,19 @@ final class WorkerMachine<M extends HeldMessage> {
             wanted -= max;
             forSlots -= max;
         }
+    }
+
+    /**
+     * Returns whether a handler stays free for the next request, whatever the open ones return. A single message can take the
+     * slot of a whole batch, and a run takes its slot back when its ack is confirmed.
+     */
+    private boolean isHandlerLeft(int forSlots) {
+        return forSlots > buffer.awaitedSettlements() * batchSize && (batchSize == 1 || requests.isEmpty());
+    }
+
+    /** Without a backlog, an open request gets the few messages that are ready. */
+    private boolean expectsReadyMessages() {
+        return !queueIsEmpty && (requests.isEmpty() || !sizing.isDrained());
     }
 
     private LeaseRequest request(int max, long waitNanos, boolean prefetches, int window, long now) {
@@ -776,8 +787,7 @@ final class WorkerMachine<M extends HeldMessage> {
     }
 
     private void requestTick(long now) {
-        if (!prefetchCheck.isSet()
-                && (prefetch.isAutomatic() ? buffer.endsWithPrefetched() : freeSlots() == 0 && !requests.isEmpty())) {
+        if (prefetch.isAutomatic() && !prefetchCheck.isSet() && buffer.endsWithPrefetched()) {
             prefetchCheck.setNoLaterThan(now + prefetch.patienceNanos() / 2);
         }
         long delay = Math.min(buffer.fillRemaining(now), settlements.untilRetry(now));

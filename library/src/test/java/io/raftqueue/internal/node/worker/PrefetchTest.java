@@ -85,7 +85,7 @@ class PrefetchTest {
     /** Several requests are open at the end of a backlog, and on a long link. */
     @ParameterizedTest
     @CsvSource({"2", "20"})
-    void busyWorkerWithdrawsTheRequestsOfItsFixedPrefetch(int roundTripMillis) {
+    void busyWorkerLeavesNoRequestOfItsFixedPrefetchWaiting(int roundTripMillis) {
         queue.send(604, 100);
         SimulatedWorker worker = worker(WorkerOptions.of(4).prefetch(50), roundTripMillis, QUICK);
         worker.handlingNanos = message -> (message.id() <= 600 ? QUICK : Duration.ofMinutes(1)).toNanos();

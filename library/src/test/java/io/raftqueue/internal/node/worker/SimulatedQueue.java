@@ -260,6 +260,11 @@ final class SimulatedQueue {
         return waiting.size();
     }
 
+    /** Returns whether a request would get a message that is sent later. */
+    boolean isAwaited() {
+        return waiting.keySet().stream().anyMatch(request -> request.waitNanos > 0);
+    }
+
     boolean hasReady() {
         return !ready.isEmpty();
     }
