@@ -44,44 +44,66 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
     /** While progress is deferred, how often the cluster is asked for a cancellation, which a write would have found. */
     private static final long CANCELLATION_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+    /** How far its consumer has come with settling it. An extension is no settlement. */
+    private enum Settling {
+        NOT_BEGUN,
+        /** A settlement was submitted or deferred, so closing adds none. */
+        BEGUN,
+        /** Its batch has submitted a settlement and has seen no response, so {@code ackAll} includes it again. */
+        IN_DOUBT
+    }
+
+    /** Whether its handler has outlasted the drain of its worker, and what a failure then costs. */
+    private enum Drain {
+        NOT_OUTLASTED,
+        /** A nack becomes a release, because the shutdown has made the handler fail. */
+        FAILURE_UNCOUNTED,
+        /** The handler was overdue, or the message must not run again. */
+        FAILURE_COUNTED
+    }
+
     private final Leases<T> leases;
     final FetchedMessage fetched;
     final FetchedMessage.Lease lease;
-    /** The time until which the lease is guaranteed to last. */
-    volatile long leaseDeadline;
 
-    /** Whether the consumer has settled it. */
-    volatile boolean settled;
+    // What its consumer has done
+
+    private volatile Settling settling = Settling.NOT_BEGUN;
 
     /** The last attempt to settle it through this object, excluding an ack with sends. */
-    volatile @Nullable Attempt<T> lastAttempt;
+    private volatile @Nullable Attempt<T> lastAttempt;
 
-    /** Whether its batch attempted to settle it and the outcome is unknown. */
-    volatile boolean outcomeUnknown;
+    /** See {@link #isReturned}. */
+    private volatile boolean returned;
 
-    /** Whether the payload has been accessed. */
-    volatile boolean payloadAccessed;
+    private volatile boolean payloadAccessed;
 
-    /** Whether this delivery is known to be settled or stale, so that no further command for it has any effect. */
-    volatile boolean ended;
-
-    /** See {@link #onLateSuccess}. */
-    volatile boolean succeededLate;
-
-    /** What its ack stores, or null. */
-    volatile @Nullable MessageBody result;
-
-    /** See {@link #isCancelled}. */
-    volatile boolean cancelled;
+    /** See {@link #isLeftToWorker}. */
+    private volatile boolean managedByHandler;
 
     /** Whether {@link #progress} has told the handler to stop. */
     private volatile boolean stopped;
 
-    /** See {@link #onDrainTimeout}. */
-    private volatile boolean drainTimedOut;
+    /** What its ack stores, or null. */
+    volatile @Nullable MessageBody result;
 
-    /** Whether a nack becomes a release, because a shutdown has made the handler fail. */
-    private volatile boolean failureUncounted;
+    // What the cluster has answered. Responses arrive on any thread and in any order, so these facts are independent and only grow
+
+    /** The time until which the lease is guaranteed to last. */
+    private volatile long leaseDeadline;
+
+    /** See {@link #hasEnded}. */
+    private volatile boolean ended;
+
+    /** See {@link #isCancelled}. */
+    private volatile boolean cancelled;
+
+    // What its worker has decided
+
+    private volatile Drain drain = Drain.NOT_OUTLASTED;
+
+    /** See {@link #onLateSuccess}. */
+    private volatile boolean succeededLate;
 
     @GuardedBy("this")
     private @Nullable ProgressWriter progressWriter;
@@ -98,11 +120,6 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
     private volatile JobTransactions transactions = JobTransactions.NONE;
 
     private volatile long cancellationCheckedAt;
-
-    private volatile boolean returned;
-
-    /** See {@link #isLeftToWorker}. */
-    private volatile boolean managedByHandler;
 
     @GuardedBy("this")
     private @Nullable Message<T> message;
@@ -139,7 +156,20 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
 
     @Override
     public boolean isSettled() {
-        return settled;
+        return settling != Settling.NOT_BEGUN;
+    }
+
+    /** Whether a settlement is submitted or deferred that its batch need not repeat. */
+    boolean isSettledWithoutDoubt() {
+        return settling == Settling.BEGUN;
+    }
+
+    boolean wasPayloadAccessed() {
+        return payloadAccessed;
+    }
+
+    boolean hasSucceededLate() {
+        return succeededLate;
     }
 
     @Override
@@ -176,7 +206,7 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
 
     @Override
     public boolean isLeftToWorker() {
-        return !managedByHandler && !settled;
+        return !managedByHandler && !isSettled();
     }
 
     @Override
@@ -284,15 +314,15 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
 
     /** Returns the settlement that takes effect when the consumer asks for this one. */
     Settlement effective(Settlement requested) {
-        return failureUncounted && requested.kind() == Settlement.Kind.NACK
+        return drain == Drain.FAILURE_UNCOUNTED && requested.kind() == Settlement.Kind.NACK
                 ? new Settlement(Settlement.Kind.RELEASE, requested.time(), null)
                 : requested;
     }
 
     private void settle(Settlement requested) {
         boolean returns = requested.kind() == Settlement.Kind.NACK || requested.kind() == Settlement.Kind.RELEASE;
-        if (returns && !settled && transactions.deferReturn(() -> settleNow(requested))) {
-            settled = true; // the next delivery needs the progress, which waits for its commit
+        if (returns && !isSettled() && transactions.deferReturn(() -> settleNow(requested))) {
+            markSettled(); // the next delivery needs the progress, which waits for its commit
         } else {
             settleNow(requested);
         }
@@ -320,10 +350,31 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
     /** Records a settlement in flight, so that a later close does not undo it. */
     void onSettling(Attempt<T> attempt) {
         if (attempt.settlement().kind() != Settlement.Kind.EXTEND) {
-            settled = true;
-            outcomeUnknown = false;
+            settling = Settling.BEGUN;
             lastAttempt = attempt;
         }
+    }
+
+    /** Records whether the outcome of the settlement that its batch has submitted is unknown. */
+    void setInDoubt(boolean inDoubt) {
+        settling = inDoubt ? Settling.IN_DOUBT : Settling.BEGUN;
+    }
+
+    /** Records a settlement that is no {@link Attempt}. */
+    private void markSettled() {
+        if (settling == Settling.NOT_BEGUN) {
+            settling = Settling.BEGUN;
+        }
+    }
+
+    /** Records that an extension or a write of progress has found it stale. Its handler may still have the payload. */
+    void onStale() {
+        ended = true;
+    }
+
+    /** Records that a response has reported its message as cancelled. */
+    void onCancelled() {
+        cancelled = true;
     }
 
     /**
@@ -367,7 +418,7 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
 
     private boolean isSettledOrSettling() {
         Attempt<T> attempt = lastAttempt;
-        return settled && (attempt == null || !attempt.done().isCompletedExceptionally());
+        return isSettled() && (attempt == null || !attempt.done().isCompletedExceptionally());
     }
 
     @Override
@@ -387,7 +438,7 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
                             ErrorCause.of(ErrorCode.CANCELLED, fetched.queue()),
                             "message " + id() + " of queue " + fetched.queue() + " was cancelled: stop processing it")
                     : leases.stale(id());
-        } else if (drainTimedOut) { // the interrupt may have cut short the step that this value reports
+        } else if (drain != Drain.NOT_OUTLASTED) { // the interrupt may have cut short the step that this value reports
             stopped = true;
             throw new StaleDeliveryException(
                     ErrorCause.of(ErrorCode.STALE_DELIVERY, fetched.queue()),
@@ -441,8 +492,7 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
 
     @Override
     public void onDrainTimeout(boolean uncounted) {
-        failureUncounted = uncounted;
-        drainTimedOut = true;
+        drain = uncounted ? Drain.FAILURE_UNCOUNTED : Drain.FAILURE_COUNTED;
         leases.node.progressWriters.flush(fetched.queue(), List.of(deliveryId()));
     }
 
@@ -468,7 +518,7 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
 
     @Override
     public boolean isStoppedBy(Throwable failure) {
-        return failureUncounted || (stopped && Causes.includes(failure, StaleDeliveryException.class));
+        return drain == Drain.FAILURE_UNCOUNTED || (stopped && Causes.includes(failure, StaleDeliveryException.class));
     }
 
     @Override
@@ -497,7 +547,7 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
         managedByHandler = true;
         return Calls.await(
                 leases.ack(fetched.queueUid(), deliveryId(), result, sends).thenApply(ids -> {
-                    settled = true; // only on success: if a queue is full, the lease continues
+                    markSettled(); // only on success: if a queue is full, the lease continues
                     end();
                     return ids;
                 }));
@@ -551,7 +601,7 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
 
     @Override
     public void close() {
-        if (settled || (stopped && ended)) {
+        if (isSettled() || (stopped && ended)) {
             return;
         }
         try {

@@ -209,7 +209,7 @@ final class Leases<T> implements WorkSource<T> {
     private CompletableFuture<List<LeasedDelivery<T>>> ackLateSuccesses(List<LeasedDelivery<T>> stale) {
         List<LeasedMessage<T>> late = stale.isEmpty()
                 ? List.of()
-                : downcast(stale).stream().filter(item -> item.succeededLate).toList();
+                : downcast(stale).stream().filter(LeasedMessage::hasSucceededLate).toList();
         if (late.isEmpty() || !node.backend.supports(Feature.LATE_SETTLEMENTS)) {
             return CompletableFuture.completedFuture(stale);
         }
@@ -300,7 +300,7 @@ final class Leases<T> implements WorkSource<T> {
 
     private void markCancelled(List<LeasedMessage<T>> batch, Result result) {
         if (result instanceof Result.Settled settled) {
-            settled.cancelled().forEach(position -> batch.get(position).cancelled = true);
+            settled.cancelled().forEach(position -> batch.get(position).onCancelled());
         }
     }
 
@@ -341,7 +341,7 @@ final class Leases<T> implements WorkSource<T> {
 
     /** Logs the reason if this settlement dead-lettered the message. */
     void logIfDeadLettered(LeasedMessage<T> message, Settlement settlement) {
-        if (message.cancelled) {
+        if (message.isCancelled()) {
             return;
         }
         boolean rejected = settlement.kind() == Settlement.Kind.REJECT;
@@ -386,9 +386,9 @@ final class Leases<T> implements WorkSource<T> {
                         LeasedMessage<T> item = leased.get(i);
                         if (!stale.contains(i)) {
                             item.onExtended(submittedAt + leaseNanos);
-                        } else if (!item.ended) {
-                            item.ended = true;
-                            if (!item.settled) { // otherwise its handler has just settled it
+                        } else if (!item.hasEnded()) {
+                            item.onStale();
+                            if (!item.isSettled()) { // otherwise its handler has just settled it
                                 queue.warnings()
                                         .expiredLeases
                                         .add(
@@ -536,7 +536,7 @@ final class Leases<T> implements WorkSource<T> {
         public List<Delivery<T>> ackAll() {
             return settle(
                     leased.stream()
-                            .filter(item -> !item.settled || item.outcomeUnknown)
+                            .filter(item -> !item.isSettledWithoutDoubt())
                             .toList(),
                     Settlement.ack());
         }
@@ -546,9 +546,9 @@ final class Leases<T> implements WorkSource<T> {
                 return List.of();
             }
             CompletableFuture<List<LeasedDelivery<T>>> done = settleLeased(unsettled, settlement);
-            unsettled.forEach(item -> item.outcomeUnknown = true);
+            unsettled.forEach(item -> item.setInDoubt(true));
             List<LeasedDelivery<T>> stale = Calls.await(done);
-            unsettled.forEach(item -> item.outcomeUnknown = false);
+            unsettled.forEach(item -> item.setInDoubt(false));
             return List.copyOf(stale);
         }
 
@@ -556,19 +556,19 @@ final class Leases<T> implements WorkSource<T> {
         public void close() {
             // Unread messages are released. If none was read, all are nacked, or the caller could lease them in a tight
             // loop.
-            boolean anyAccessed = leased.stream().anyMatch(item -> item.payloadAccessed);
+            boolean anyAccessed = leased.stream().anyMatch(LeasedMessage::wasPayloadAccessed);
             List<LeasedMessage<T>> unsettled =
-                    leased.stream().filter(item -> !item.settled).toList();
+                    leased.stream().filter(item -> !item.isSettled()).toList();
             Settlement nack = Settlement.nack(null);
             try {
                 settle(
                         unsettled.stream()
-                                .filter(item -> item.payloadAccessed || !anyAccessed)
+                                .filter(item -> item.wasPayloadAccessed() || !anyAccessed)
                                 .toList(),
                         unsettled.isEmpty() ? nack : unsettled.get(0).effective(nack));
                 settle(
                         unsettled.stream()
-                                .filter(item -> !item.payloadAccessed && anyAccessed)
+                                .filter(item -> !item.wasPayloadAccessed() && anyAccessed)
                                 .toList(),
                         Settlement.release());
             } catch (RaftQueueException e) {

@@ -62,7 +62,7 @@ final class ProgressWriters {
 
         @Override
         public boolean isOpen() {
-            return !message.ended && !message.cancelled;
+            return !message.hasEnded() && !message.isCancelled();
         }
 
         /** Bypasses the handle, because a handler's ack need not wait for its progress. */
@@ -92,9 +92,9 @@ final class ProgressWriters {
         private void onResult(Result result) {
             JobReceipts.Status status = LongJobs.status(result);
             if (status == JobReceipts.Status.CANCELLED) {
-                message.cancelled = true;
+                message.onCancelled();
             } else if (status == JobReceipts.Status.STALE) {
-                message.ended = true;
+                message.onStale();
             }
         }
 
@@ -103,7 +103,7 @@ final class ProgressWriters {
             Clock clock = queue.node.clock;
             failures.add(
                     "the progress of " + message + " may not be stored: " + Causes.oneLine(cause), clock.nanoTime());
-            return !(cause instanceof ClosedException) && message.leaseDeadline - clock.leaseNanoTime() > 0;
+            return !(cause instanceof ClosedException) && message.leaseDeadline() - clock.leaseNanoTime() > 0;
         }
 
         @Override
