@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -90,7 +91,7 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
     // What the cluster has answered. Responses arrive on any thread and in any order, so these facts are independent and only grow
 
     /** The time until which the lease is guaranteed to last. */
-    private volatile long leaseDeadline;
+    private final AtomicLong leaseDeadline;
 
     /** See {@link #hasEnded}. */
     private volatile boolean ended;
@@ -131,7 +132,7 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
         this.leases = leases;
         this.fetched = fetched;
         this.lease = Objects.requireNonNull(fetched.lease(), "it was taken, not leased");
-        this.leaseDeadline = lease.endsNanos() + leases.clock().skippedNanos();
+        this.leaseDeadline = new AtomicLong(lease.endsNanos() + leases.clock().skippedNanos());
     }
 
     @Override
@@ -151,7 +152,7 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
 
     @Override
     public long leaseDeadline() {
-        return leaseDeadline;
+        return leaseDeadline.get();
     }
 
     @Override
@@ -305,7 +306,7 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
 
     @Override
     public Duration leaseRemaining() {
-        long nanos = leaseDeadline - leases.clock().leaseNanoTime();
+        long nanos = leaseDeadline() - leases.clock().leaseNanoTime();
         if (nanos <= 0) {
             managedByHandler = true;
         }
@@ -350,8 +351,8 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
     /** Records a settlement in flight, so that a later close does not undo it. */
     void onSettling(Attempt<T> attempt) {
         if (attempt.settlement().kind() != Settlement.Kind.EXTEND) {
+            lastAttempt = attempt; // first, because a worker that finds it settled takes over that attempt
             settling = Settling.BEGUN;
-            lastAttempt = attempt;
         }
     }
 
@@ -398,9 +399,7 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
     /** Records an extension, which never shortens the lease. */
     void onExtended(long deadline) {
         leases.node.consumers.unsettled.onExtended(fetched);
-        if (deadline - leaseDeadline > 0) {
-            leaseDeadline = deadline;
-        }
+        leaseDeadline.accumulateAndGet(deadline, (known, next) -> next - known > 0 ? next : known);
     }
 
     @Override

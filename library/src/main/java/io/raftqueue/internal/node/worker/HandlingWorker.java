@@ -558,6 +558,7 @@ final class HandlingWorker<T> implements Worker {
         List<LeasedDelivery<T>> unsettled = new ArrayList<>(invocation.messages.size());
         Map<Attempt<T>, Command<LeasedDelivery<T>>> submitted = null;
         for (LeasedDelivery<T> message : invocation.messages) {
+            boolean settled = message.isSettled(); // first, because another thread may be settling it
             Attempt<T> attempt = message.lastAttempt();
             if (attempt != null) {
                 Settlement retry = settlement.kind() == Settlement.Kind.ACK ? attempt.settlement() : settlement;
@@ -566,7 +567,7 @@ final class HandlingWorker<T> implements Worker {
                         .computeIfAbsent(attempt, none -> new Command<>(new ArrayList<>(), retry))
                         .messages
                         .add(message);
-            } else if (!message.isSettled()) {
+            } else if (!settled) {
                 unsettled.add(message);
             }
         }
@@ -763,13 +764,14 @@ final class HandlingWorker<T> implements Worker {
                         interruption.at,
                         INTERRUPT_TIMEOUT.toNanos());
             }
-            if (leavesClosingToOtherThread()) {
-                return;
-            }
         }
         long sinceStop = clock.nanoTime() - stoppedAt();
         queue.awaitReturns(Math.min(RETURN_TIMEOUT_NANOS, Calls.nanos(options.drain())) - sinceStop);
-        report(WorkerMachine::stopWaiting);
+        report((machine, now) -> {
+            if (!leavesClosingToOtherThread()) { // in the same step, or this handler could be interrupted in between
+                machine.stopWaiting(now);
+            }
+        });
     }
 
     /** A handler must not wait for those that another thread has interrupted: it may be one of them, and would lose its lease. */
