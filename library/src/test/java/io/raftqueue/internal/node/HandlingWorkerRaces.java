@@ -7,11 +7,11 @@ import io.raftqueue.Settlement.Kind;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.internal.node.RacingWorker.Ending;
 import io.raftqueue.simulation.Race;
-import io.raftqueue.simulation.Racing;
 import io.raftqueue.simulation.Racing.Actor;
 import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 
 /** The threads of an application control a real worker, while its handlers end in every way. {@link RacingWorker} has the rules. */
@@ -39,8 +39,11 @@ class HandlingWorkerRaces {
             worker.injectFault();
             worker.subscribe(worker.drawOptions().drain(LONG_DRAIN));
 
-            together(worker::sendRest, controls(worker, random), controls(worker, random));
-            worker.resume();
+            together(worker::sendRest, controls(worker, random), later(random, controls(worker, random)));
+            if (worker.isPaused()) {
+                racing.await("the paused worker holds nothing", racing::isNothingLeased);
+                worker.resume();
+            }
 
             racing.await("all messages are acknowledged", worker::isQueueDone);
             worker.close();
@@ -61,7 +64,7 @@ class HandlingWorkerRaces {
                 default -> controls(worker, random);
             };
 
-            together(worker::sendRest, other, worker::close);
+            together(worker::sendRest, other, later(random, worker::close));
 
             worker.checkSettlements();
         }
@@ -75,7 +78,7 @@ class HandlingWorkerRaces {
             worker.subscribe(worker.drawOptions().drain(LONG_DRAIN));
             worker.awaitStarts(random.nextInt(2));
 
-            together(random.nextBoolean() ? worker::close : controls(worker, random), worker::closeNode);
+            together(random.nextBoolean() ? worker::close : controls(worker, random), later(random, worker::closeNode));
 
             worker.checkSettlements();
         }
@@ -98,7 +101,7 @@ class HandlingWorkerRaces {
             worker.subscribe(worker.drawOptions().drain(Duration.ZERO));
             worker.awaitStarts(1);
 
-            together(worker::close, random.nextBoolean() ? worker::close : controls(worker, random));
+            together(worker::close, later(random, random.nextBoolean() ? worker::close : controls(worker, random)));
 
             worker.checkSettlements();
         }
@@ -112,11 +115,8 @@ class HandlingWorkerRaces {
             worker.sendRest();
             worker.subscribe(worker.drawOptions().drain(random.nextBoolean() ? LONG_DRAIN : Duration.ZERO));
             worker.awaitStarts(1);
-            if (random.nextInt(3) == 0) {
-                racing.awaitCalm();
-            }
 
-            worker.close();
+            later(random, worker::close).run();
 
             worker.checkSettlements();
         }
@@ -128,20 +128,20 @@ class HandlingWorkerRaces {
         try (racing) {
             var worker = new RacingWorker(racing, random, List.of(Ending.RETURNS, Ending.THROWS, Ending.ACKS_ASYNC));
             worker.subscribe(worker.drawOptions().drain(LONG_DRAIN));
-            worker.awaitStarts(random.nextInt(2));
-            int next = random.nextInt(3);
+            racing.awaitCalm();
+            boolean closes = random.nextInt(3) == 0;
 
-            together(worker::sendRest, () -> {
+            together(worker::sendRest, racing.after(random.nextInt(20), () -> {
                 worker.restart();
-                if (next == 0) {
-                    worker.pause();
-                } else if (next == 1) {
+                if (closes) {
                     worker.close();
+                } else {
+                    worker.pause();
                 }
-            });
+            }));
 
-            if (next != 1) {
-                racing.awaitCalm();
+            if (!closes) {
+                racing.await("the paused worker holds nothing", racing::isNothingLeased);
                 worker.resume();
                 racing.await("all messages are acknowledged", worker::isQueueDone);
                 worker.close();
@@ -157,6 +157,7 @@ class HandlingWorkerRaces {
             var queue = racing.node.queue(RacingNode.QUEUE, RacingWorker.TEXT);
             var started = new Semaphore(0);
             var mayReturn = new Semaphore(0);
+            var ticked = new CompletableFuture<Void>();
             boolean awaitsInterrupt = random.nextInt(4) == 0;
             queue.send("overdue");
             var options = WorkerOptions.of(1).prefetch(1).maxRun(Duration.ofSeconds(5));
@@ -168,24 +169,26 @@ class HandlingWorkerRaces {
                         new Semaphore(0).acquire();
                     }
                 } else {
-                    for (int i = 0; i < 3; i++) {
-                        Thread.yield();
-                        check(!Thread.currentThread().isInterrupted(), "the next handler is interrupted");
-                    }
+                    ticked.join();
+                    check(!Thread.currentThread().isInterrupted(), "the next handler is interrupted");
                 }
             });
             started.acquire();
             racing.awaitCalm();
-            racing.clock.skip(Duration.ofSeconds(6));
+            racing.clock.skip(Duration.ofSeconds(3));
             queue.send("next");
-            worker.resume(); // an event without a tick, so that it prefetches
+            racing.node.onTimeSkipped();
             racing.awaitCalm();
             check(racing.stats().deliveries().leased() == 2, "nothing is prefetched");
+            racing.clock.skip(Duration.ofSeconds(3));
 
-            Thread timer = Racing.start("timer", racing.node::onTimeSkipped);
-            mayReturn.release();
-            timer.join();
-            racing.await("the next message is acknowledged", () -> racing.histories.size() >= 2);
+            together(racing.after(random.nextInt(3), mayReturn::release), () -> {
+                racing.node.onTimeSkipped();
+                ticked.complete(null);
+            });
+            racing.await(
+                    "the next message is acknowledged",
+                    () -> racing.stats().deliveries().acked() > 0 && racing.histories.size() >= 2);
             worker.close();
 
             racing.histories.forEach((delivery, history) -> check(
@@ -194,6 +197,10 @@ class HandlingWorkerRaces {
                     delivery,
                     history.settlements));
         }
+    }
+
+    private Actor later(SplittableRandom random, Actor actor) {
+        return random.nextInt(3) == 0 ? actor : racing.after(random.nextInt(4 << random.nextInt(4)), actor);
     }
 
     private Actor controls(RacingWorker worker, SplittableRandom seeded) {

@@ -19,6 +19,7 @@ import io.raftqueue.internal.model.command.Result;
 import io.raftqueue.internal.model.command.StoreProgress;
 import io.raftqueue.simulation.Race;
 import io.raftqueue.simulation.Racing;
+import io.raftqueue.simulation.Racing.Actor;
 import java.lang.reflect.Field;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -27,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -35,6 +37,9 @@ import java.util.function.Consumer;
 /** A real node on an {@link InMemoryReplica} for a {@link Race}. It records what the log applies to each delivery. */
 final class RacingNode implements AutoCloseable {
     static final String QUEUE = "jobs";
+
+    /** On a {@link SlowClock}, threads take thousands of steps in this time. */
+    private static final long CALM_NANOS = 1_000_000;
 
     /** What happens to one settlement or write of progress. */
     enum Fault {
@@ -58,10 +63,12 @@ final class RacingNode implements AutoCloseable {
         }
     }
 
-    final SlowClock clock = new SlowClock();
+    final SlowClock clock = new SlowClock(this::onUse);
     final Map<DeliveryCommand.Delivery, History> histories = new LinkedHashMap<>();
     final ReplicatedNode node;
 
+    private final Semaphore cue = new Semaphore(0);
+    private int usesUntilCue = -1;
     private Fault fault = Fault.NONE;
     private int commandsBeforeFault;
 
@@ -74,7 +81,9 @@ final class RacingNode implements AutoCloseable {
     private void detachPoolsFromRealTime() {
         try {
             Object handlers = field(node.workers, "threads").get(node.workers);
-            ((ThreadPoolExecutor) field(handlers, "pool").get(handlers)).setKeepAliveTime(365, TimeUnit.DAYS);
+            var pool = (ThreadPoolExecutor) field(handlers, "pool").get(handlers);
+            pool.setKeepAliveTime(365, TimeUnit.DAYS);
+            pool.setThreadFactory(HandlerThread::new);
             Object callbacks = field(node.threads, "callbacks").get(node.threads);
             field(callbacks, "pool").set(callbacks, new ForkJoinPool(1) {
                 @Override
@@ -110,9 +119,40 @@ final class RacingNode implements AutoCloseable {
         return Duration.ofNanos(clock.nanoTime());
     }
 
+    boolean isNothingLeased() {
+        return stats().deliveries().leased() == 0;
+    }
+
+    /**
+     * Returns an actor that begins when the product has used its clock, its backend or an interrupt this many times, or has come to
+     * rest. The thread that got there stands still meanwhile. Chance alone rarely fits a whole call into a few steps of another thread.
+     */
+    Actor after(int uses, Actor actor) {
+        usesUntilCue = uses;
+        return () -> {
+            boolean unused = cue.tryAcquire(1, TimeUnit.MINUTES);
+            usesUntilCue = -1;
+            actor.run();
+        };
+    }
+
+    private void onUse() {
+        if (usesUntilCue-- == 0) {
+            cue.release();
+            boolean interrupted = false;
+            for (long end = clock.nanoTime() + CALM_NANOS / 4; clock.nanoTime() < end; ) {
+                clock.parkUntil(end);
+                interrupted |= Thread.interrupted();
+            }
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+
     /** Returns once all other threads wait. */
     void awaitCalm() throws InterruptedException {
-        clock.sleepUntil(clock.nanoTime() + 1_000_000);
+        clock.sleepUntil(clock.nanoTime() + CALM_NANOS);
     }
 
     /** Waits for something that takes no more than a few retries. */
@@ -162,6 +202,19 @@ final class RacingNode implements AutoCloseable {
         };
     }
 
+    /** Its exception fails the schedule. */
+    private final class HandlerThread extends Thread {
+        HandlerThread(Runnable task) {
+            super(task, "handler");
+        }
+
+        @Override
+        public void interrupt() {
+            onUse();
+            super.interrupt();
+        }
+    }
+
     private final class RecordingReplica extends InMemoryReplica {
         RecordingReplica(NodeOptions options) {
             super(options, RacingNode.this.clock);
@@ -169,6 +222,7 @@ final class RacingNode implements AutoCloseable {
 
         @Override
         public CompletableFuture<Result> submit(Command command, long deadlineNanos, Consumer<Result> late) {
+            onUse();
             if (fault == Fault.NONE || !(command.unwrap() instanceof SettleCommand) || commandsBeforeFault-- != 0) {
                 return super.submit(command, deadlineNanos, late);
             } else if (fault == Fault.NOT_APPLIED) {
@@ -186,6 +240,13 @@ final class RacingNode implements AutoCloseable {
         protected Result apply(Command command) {
             record(command);
             return super.apply(command);
+        }
+
+        @Override
+        public ReplicatedQueueStats queueStats(String queue) {
+            ReplicatedQueueStats stats = super.queueStats(queue);
+            onUse();
+            return stats;
         }
 
         /** A new secret would be drawn without a seed. */

@@ -106,7 +106,7 @@ final class RacingWorker {
         this.queue = racing.node.queue(RacingNode.QUEUE, TEXT);
         this.messages = 2 + random.nextInt(3);
         queue.configure(settings -> settings.retryDelay(Duration.ZERO));
-        send(1 + random.nextInt(messages));
+        send(1 + random.nextInt(messages - 1));
     }
 
     private void send(int count) {
@@ -115,9 +115,7 @@ final class RacingWorker {
     }
 
     void sendRest() {
-        if (sent < messages) {
-            send(messages - sent);
-        }
+        send(messages - sent);
     }
 
     void injectFault() {
@@ -153,6 +151,10 @@ final class RacingWorker {
 
     void awaitStarts(int handlers) throws InterruptedException {
         starts.acquire(handlers);
+    }
+
+    boolean isPaused() {
+        return worker().isPaused();
     }
 
     boolean isQueueDone() {
@@ -308,7 +310,9 @@ final class RacingWorker {
         closing = true;
         close.run();
         closed = true;
-        check(racing.elapsed().minus(start).compareTo(PROMPTLY) < 0, "close has waited for a timeout");
+        // Skipped time looks like a long round trip, for which closing may await a response.
+        Duration limit = racing.clock.skippedNanos() == 0 ? PROMPTLY : Duration.ofSeconds(7);
+        check(racing.elapsed().minus(start).compareTo(limit) < 0, "close has waited for a timeout");
         check(running == 0, "close has returned beside %d handlers", running);
         if (!interrupts) {
             runs.forEach((delivery, run) -> check(
@@ -322,7 +326,7 @@ final class RacingWorker {
             helper.join();
         }
         racing.await("the worker has ended", () -> racing.node.workers.queues().isEmpty());
-        racing.await("nothing is leased", () -> racing.stats().deliveries().leased() == 0);
+        racing.await("nothing is leased", racing::isNothingLeased);
         check(worker().running() == 0, "a slot is still occupied");
         racing.histories.forEach((delivery, history) -> checkSettlement(delivery, history, runs.get(delivery)));
     }

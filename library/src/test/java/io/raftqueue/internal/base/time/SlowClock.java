@@ -32,7 +32,19 @@ public final class SlowClock implements Clock {
     private static final long MIN_WAIT_NANOS = 1_000_000;
 
     private final long origin = System.nanoTime();
+    private final Runnable onReading;
     private long skipped;
+
+    /** @param onReading runs on each thread that is about to measure a lease or a handler */
+    public SlowClock(Runnable onReading) {
+        this.onReading = onReading;
+    }
+
+    @Override
+    public long leaseNanoTime() {
+        onReading.run();
+        return Clock.super.leaseNanoTime();
+    }
 
     /** Lets time pass for leases and handlers, as {@link SkippingClock} does. */
     public void skip(Duration time) {
@@ -51,7 +63,7 @@ public final class SlowClock implements Clock {
 
     @Override
     public Instant instant() {
-        return Instant.ofEpochSecond(1_700_000_000, leaseNanoTime());
+        return Instant.ofEpochSecond(1_700_000_000, nanoTime() + skipped);
     }
 
     @Override
