@@ -255,19 +255,17 @@ final class HandlingWorker<T> implements Worker {
         boolean cancelled;
         synchronized (lock) {
             responses.put(request, response);
-            if (machine != origin) {
-                request.state = LeaseRequest.State.CANCELLED;
-            }
-            cancelled = request.state == LeaseRequest.State.CANCELLED; // by a thread that found no response yet
+            // Another thread may have withdrawn it, and found no response yet.
+            cancelled = machine != origin || request.state == LeaseRequest.State.CANCELLED;
         }
         Calls.whenDone(response, (deliveries, failure) -> {
             synchronized (lock) {
                 responses.remove(request);
             }
             if (failure == null) {
-                onLeased(request, deliveries);
+                onLeased(origin, request, deliveries);
             } else {
-                onLeaseFailed(request, Causes.unwrap(failure));
+                onLeaseFailed(origin, request, Causes.unwrap(failure));
             }
         });
         if (cancelled) {
@@ -285,7 +283,7 @@ final class HandlingWorker<T> implements Worker {
         }
     }
 
-    private void onLeased(LeaseRequest request, Deliveries<T> deliveries) {
+    private void onLeased(WorkerMachine<LeasedDelivery<T>> origin, LeaseRequest request, Deliveries<T> deliveries) {
         List<LeasedDelivery<T>> messages = new ArrayList<>();
         for (Delivery<T> delivery : deliveries) {
             messages.add((LeasedDelivery<T>) delivery);
@@ -294,7 +292,12 @@ final class HandlingWorker<T> implements Worker {
         // A prefetched message would use up a limit that all workers share, and start later than the limit allowed it.
         long maxBytes = queue.limitsDeliveries() ? 0 : workers.prefetchBytesPerWorker();
         boolean blockedBacklog = queue.hasBacklogForRuns(false);
-        report((machine, now) -> machine.leased(request, messages, maxDeliveries, maxBytes, blockedBacklog, now));
+        report((machine, now) -> {
+            if (machine != origin) { // the new machine does not know the request, so a pause has not withdrawn it
+                request.state = LeaseRequest.State.CANCELLED;
+            }
+            machine.leased(request, messages, maxDeliveries, maxBytes, blockedBacklog, now);
+        });
         adviseOnce(request);
     }
 
@@ -318,8 +321,8 @@ final class HandlingWorker<T> implements Worker {
         }
     }
 
-    private void onLeaseFailed(LeaseRequest request, Throwable cause) {
-        report((machine, now) -> machine.leaseFailed(request, classify(cause), now));
+    private void onLeaseFailed(WorkerMachine<LeasedDelivery<T>> origin, LeaseRequest request, Throwable cause) {
+        reportTo(origin, (machine, now) -> machine.leaseFailed(request, classify(cause), now));
         if (cause instanceof NodeFailedException) {
             drained.completeExceptionally(cause);
         } else if (cause instanceof NotAllowedException) {
@@ -642,7 +645,6 @@ final class HandlingWorker<T> implements Worker {
             var next = new WorkerMachine<LeasedDelivery<T>>(
                     options, work.maxBatchSize(), work.fillNanos(), workers.quarantine);
             next.takeOver(machine, List.copyOf(contexts.keySet()), now);
-            responses.keySet().forEach(request -> request.state = LeaseRequest.State.CANCELLED);
             List<CompletableFuture<?>> forgotten = List.copyOf(responses.values());
             responses.clear();
             machine = next;
