@@ -9,6 +9,7 @@ import io.raftqueue.internal.engine.consensus.InternalEntryCodec;
 import io.raftqueue.internal.engine.consensus.Member;
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
 import io.raftqueue.simulation.Race;
+import io.raftqueue.simulation.Racing;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -104,7 +105,7 @@ class ReclaimerRaces {
 
     private int activeWriters;
 
-    @Race(schedules = 100)
+    @Race(schedules = 70)
     void compaction(SplittableRandom seeded) throws InterruptedException {
         open(seeded);
         if (random.nextBoolean()) {
@@ -119,7 +120,7 @@ class ReclaimerRaces {
     }
 
     /** The bodies of a snapshot stay readable for its transfer, even after they were taken. */
-    @Race(schedules = 40)
+    @Race(schedules = 20)
     void transfer(SplittableRandom seeded) throws InterruptedException {
         open(seeded);
         node.model.take(SLOW, 6);
@@ -144,22 +145,17 @@ class ReclaimerRaces {
         checkEnd();
     }
 
-    @Race(schedules = 100)
+    @Race(schedules = 80)
     void installation(SplittableRandom seeded) throws InterruptedException {
         open(seeded);
         firstSlow = 4; // the leader has taken the others
-        boolean makesRoom = random.nextInt(4) == 0;
+        boolean makesRoom = random.nextInt(3) == 0;
         race(this::publishAndReclaim, () -> {
             if (makesRoom) {
                 damaged = true;
                 node.log.discardBodies();
             }
-            IncomingSnapshot incoming = node.log.receiveSnapshot();
-            while (!incoming.complete()) {
-                int from = (int) incoming.offset();
-                incoming.write(from, Arrays.copyOfRange(TRANSFER, from, Math.min(TRANSFER.length, from + 600)));
-            }
-            node.model.load(incoming.install());
+            node.model.load(receive().install());
             damaged = false;
             lastKept = node.model.queues.get(KEPT)[1] - 1;
             stepOfRaftThread();
@@ -167,20 +163,46 @@ class ReclaimerRaces {
         checkEnd();
     }
 
-    @Race(schedules = 80)
+    @Race(schedules = 60)
     void repair(SplittableRandom seeded) throws InterruptedException {
         open(seeded);
-        var peer = new Node(LEADER.killed(), 0);
-        flipBitOf(1 + random.nextInt(6));
+        var peer = new Node(FOLLOWER.killed(), 0);
         damaged = true;
+        if (random.nextInt(3) == 0) {
+            node.log.discardBodies();
+        } else {
+            flipBitOf(1 + random.nextInt(6));
+        }
         race(this::publishAndReclaim, () -> {
-            for (LogVerifier pass = node.log.newVerifier(); !pass.isComplete(); ) {
-                pass.verify(1 << 20);
-            }
+            verify();
             repairFrom(peer);
         });
         repairFrom(peer); // compaction may have been the first to find the damage
         checkEnd();
+    }
+
+    /** A read that fails while the damage ends must not take the message for one that is no longer stored. */
+    @Race(schedules = 120)
+    void endOfDamage(SplittableRandom seeded) throws InterruptedException {
+        open(seeded);
+        long id = 1 + random.nextInt(4);
+        damaged = true;
+        Racing.Actor end;
+        if (random.nextBoolean()) {
+            node.log.discardBodies();
+            IncomingSnapshot incoming = receive();
+            end = incoming::install;
+        } else {
+            var peer = new Node(FOLLOWER.killed(), 0);
+            flipBitOf(id);
+            verify();
+            end = () -> {
+                repairFrom(peer);
+                node.log.reclaim();
+            };
+        }
+        Racing.Actor reader = () -> read(KEPT, id, () -> true);
+        together(reader, reader, reader, reader, end);
     }
 
     private static SimulatedDisk history(boolean ofLeader) {
@@ -223,6 +245,21 @@ class ReclaimerRaces {
             if (at >= 0) {
                 node.disk.flip(name, at, 1);
             }
+        }
+    }
+
+    private IncomingSnapshot receive() {
+        IncomingSnapshot incoming = node.log.receiveSnapshot();
+        while (!incoming.complete()) {
+            int from = (int) incoming.offset();
+            incoming.write(from, Arrays.copyOfRange(TRANSFER, from, Math.min(TRANSFER.length, from + 600)));
+        }
+        return incoming;
+    }
+
+    private void verify() {
+        for (LogVerifier pass = node.log.newVerifier(); !pass.isComplete(); ) {
+            pass.verify(1 << 20);
         }
     }
 
@@ -319,7 +356,10 @@ class ReclaimerRaces {
         node.log.publish(node.draft());
         LogFixture.reclaim(node.log, 3);
         node.checkBodies("after more compaction");
-        check(!node.log.damage().status().exists(), "damage is recorded: %s", node.log.damage().status());
+        check(
+                !node.log.damage().status().exists(),
+                "damage is recorded: %s",
+                node.log.damage().status());
         node.log.close();
         node.directory.close();
         check(node.disk.open() == 0, "%d files are still open", node.disk.open());

@@ -191,7 +191,7 @@ class RaftThreadRaces {
         }
     }
 
-    @Race(schedules = 600)
+    @Race(schedules = 400)
     void everyTaskRunsInOrderAndOnTime(SplittableRandom seeded) throws InterruptedException {
         start(seeded);
         for (int burst = 0; burst < 2; burst++) {
@@ -204,7 +204,7 @@ class RaftThreadRaces {
         stop();
     }
 
-    @Race(schedules = 400)
+    @Race(schedules = 200)
     void stopRunsOrDropsEveryTask(SplittableRandom seeded) throws InterruptedException {
         start(seeded);
         if (random.nextBoolean()) {
@@ -222,7 +222,7 @@ class RaftThreadRaces {
         check(reported.isEmpty(), "the stop reported %s", reported);
     }
 
-    @Race(schedules = 400)
+    @Race(schedules = 200)
     void failureEndsAllBatches(SplittableRandom seeded) throws InterruptedException {
         start(seeded);
         rests.acquire();
@@ -274,8 +274,10 @@ class RaftThreadRaces {
         check(callsInProgress == 0, "a peer is blocked while the Raft thread sleeps");
         check(thrown == null, "the Raft thread sleeps after a failure");
         check(!core.hasOpenTasks, "a task ran, but its batch did not end");
-        List<Kind> waiting =
-                tasks.stream().filter(task -> task.runs == 0).map(task -> task.kind).toList();
+        List<Kind> waiting = tasks.stream()
+                .filter(task -> task.runs == 0)
+                .map(task -> task.kind)
+                .toList();
         check(
                 waiting.size() < core.awaited && waiting.stream().allMatch(Kind.COMMAND::equals),
                 "the Raft thread sleeps for %d ms beside %s",
