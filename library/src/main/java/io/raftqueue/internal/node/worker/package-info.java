@@ -26,6 +26,8 @@
  *   <li>The messages of a run start in order, and a message that kills its process dies alone: {@code RunsTest}.
  *   <li>The suspects of one queue neither stall nor dead-letter the messages of another: {@code QuarantineTest}.
  *   <li>Quick handlers do not wait for the network, and slow ones hoard nothing: {@code PrefetchTest}.
+ *   <li>A busy worker with a fixed prefetch leaves new messages to free handlers: {@code FixedPrefetchTest}.
+ *   <li>In any order of threads, each delivery is settled once, and closing ends: {@code HandlingWorkerRaces}.
  *   <li>A handler may close its worker, its queue or its node: {@code WorkerTest}.
  *   <li>Despite failures in the surrounding code, a handler's messages are settled according to its outcome, and its
  *       slot is freed: {@code WorkerFailureTest}, {@code WorkerBatchesTest}, {@code WorkerResilienceTest}.
