@@ -88,7 +88,8 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
     /** What its ack stores, or null. */
     volatile @Nullable MessageBody result;
 
-    // What the cluster has answered. Responses arrive on any thread and in any order, so these facts are independent and only grow
+    // What the cluster has answered. Responses arrive on any thread and in any order, so these facts are independent
+    // and only grow
 
     /** The time until which the lease is guaranteed to last. */
     private final AtomicLong leaseDeadline;

@@ -209,7 +209,9 @@ final class Leases<T> implements WorkSource<T> {
     private CompletableFuture<List<LeasedDelivery<T>>> ackLateSuccesses(List<LeasedDelivery<T>> stale) {
         List<LeasedMessage<T>> late = stale.isEmpty()
                 ? List.of()
-                : downcast(stale).stream().filter(LeasedMessage::hasSucceededLate).toList();
+                : downcast(stale).stream()
+                        .filter(LeasedMessage::hasSucceededLate)
+                        .toList();
         if (late.isEmpty() || !node.backend.supports(Feature.LATE_SETTLEMENTS)) {
             return CompletableFuture.completedFuture(stale);
         }

@@ -28,7 +28,8 @@ class LeasedMessageRaces {
     private static final PayloadCodec<String> TEXT = PayloadCodec.string();
 
     private final RacingNode racing = new RacingNode();
-    private final RaftQueue<String> queue = racing.node.queue(RacingNode.QUEUE, PayloadCodec.of("text/plain", text -> new byte[1], this::decode));
+    private final RaftQueue<String> queue =
+            racing.node.queue(RacingNode.QUEUE, PayloadCodec.of("text/plain", text -> new byte[1], this::decode));
     private Runnable onDecode = () -> {};
 
     private interface Trial {
@@ -144,7 +145,8 @@ class LeasedMessageRaces {
             };
             Actor beside = switch (random.nextInt(4)) {
                 case 0 -> message::payload;
-                case 1 -> () -> leases().extend(List.of(message), 60_000_000_000L).join();
+                case 1 ->
+                    () -> leases().extend(List.of(message), 60_000_000_000L).join();
                 case 2 -> () -> message.settleAsync(Settlement.extend(Duration.ofMinutes(1)));
                 default -> () -> observe(message, kind == Kind.ACK && variant == 2);
             };

@@ -315,8 +315,8 @@ final class RacingWorker {
         check(racing.elapsed().minus(start).compareTo(limit) < 0, "close has waited for a timeout");
         check(running == 0, "close has returned beside %d handlers", running);
         if (!interrupts) {
-            runs.forEach((delivery, run) -> check(
-                    !racing.history(delivery).settlements.isEmpty(), "close has left %s unsettled", delivery));
+            runs.forEach((delivery, run) ->
+                    check(!racing.history(delivery).settlements.isEmpty(), "close has left %s unsettled", delivery));
         }
     }
 
