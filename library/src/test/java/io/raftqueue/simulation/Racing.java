@@ -1,5 +1,6 @@
 package io.raftqueue.simulation;
 
+import com.google.errorprone.annotations.FormatMethod;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -39,6 +40,7 @@ public final class Racing {
     }
 
     /** Fails the schedule unless the condition holds, even if the code under test catches the error. */
+    @FormatMethod
     public static void check(boolean holds, String otherwise, Object... arguments) {
         if (!holds) {
             fail(new AssertionError(otherwise.formatted(arguments)));

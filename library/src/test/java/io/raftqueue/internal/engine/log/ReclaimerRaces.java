@@ -185,7 +185,7 @@ class ReclaimerRaces {
     @Race(schedules = 120)
     void endOfDamage(SplittableRandom seeded) throws InterruptedException {
         open(seeded);
-        long id = 1 + random.nextInt(4);
+        long id = 1L + random.nextInt(4);
         damaged = true;
         Racing.Actor end;
         if (random.nextBoolean()) {
@@ -329,7 +329,7 @@ class ReclaimerRaces {
         if (random.nextInt(3) > 0) {
             read(KEPT, 1 + random.nextLong(lastKept), () -> true);
         } else {
-            long id = 1 + random.nextInt(10);
+            long id = 1L + random.nextInt(10);
             read(SLOW, id, () -> id >= firstSlow || (id <= 2 && !unread.isEmpty()));
         }
     }

@@ -23,7 +23,7 @@ class OpenCallRaces {
     private final OpenCalls calls = new OpenCalls("node01", heap, () -> {});
 
     /** A call, and what really happened to it. */
-    private final class Tracked {
+    private static final class Tracked {
         final List<String> late = new ArrayList<>();
         final OpenCall<String> call;
         boolean applied;

@@ -265,6 +265,7 @@ final class RaftThread {
                 long sleepNanos = work.hasNext() || tickNeeded || stalledSinceTick ? 0 : core.prolongSleep();
                 if (sleepNanos > 0) {
                     next = now + sleepNanos;
+                    awaited = 1; // an inline batch may have ended the lingering since this thread's last batch
                     continue;
                 }
                 while (work.hasNext()) {

@@ -89,6 +89,7 @@ class RaftThreadRaces {
         }
     }
 
+    @SuppressWarnings("ThreadPriorityCheck") // a yield is where Fray may switch threads
     private final class Core implements BatchProcessor {
         Thread thread;
         Thread inBatch;
@@ -201,6 +202,19 @@ class RaftThreadRaces {
         }
         rests.acquire(2); // commands may wait for one timeout
         tasks.forEach(task -> check(task.runs == 1, "a %s was lost", task.kind));
+        stop();
+    }
+
+    /** What an inline batch has decided about lingering and sleeping must hold for the Raft thread too. */
+    @Race(schedules = 100)
+    void loneCommandsBetweenInlineBatches(SplittableRandom seeded) throws InterruptedException {
+        start(seeded);
+        kinds = List.of(Kind.COMMAND, Kind.INLINE_MESSAGE);
+        for (int i = 0; i < 10; i++) {
+            new Task(null).submit();
+            rests.drainPermits();
+            rests.acquire(1 + random.nextInt(2));
+        }
         stop();
     }
 
