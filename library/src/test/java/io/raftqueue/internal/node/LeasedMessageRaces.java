@@ -23,6 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 
 /** Several threads use one delivery of a real node. Each schedule does so with several deliveries, because a node is costly. */
+@SuppressWarnings("ThreadPriorityCheck") // a yield lets the controlled scheduler switch
 class LeasedMessageRaces {
     private static final int DELIVERIES = 6;
     private static final PayloadCodec<String> TEXT = PayloadCodec.string();

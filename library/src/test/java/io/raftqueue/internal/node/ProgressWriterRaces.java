@@ -8,6 +8,7 @@ import io.raftqueue.internal.model.command.MessageBody;
 import io.raftqueue.simulation.Race;
 import io.raftqueue.simulation.Racing;
 import java.util.ArrayDeque;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Queue;
 import java.util.SplittableRandom;
@@ -20,10 +21,11 @@ import java.util.concurrent.TimeUnit;
  * A handler reports the values 1, 2, 3 and so on, while responses arrive, intervals end and a shutdown flushes. Threads of the
  * scenario play the timer and the backend, because under a {@link SlowClock} an interval would never end during a call.
  */
+@SuppressWarnings("ThreadPriorityCheck") // a yield lets the controlled scheduler switch
 class ProgressWriterRaces {
     private final Queue<Runnable> intervals = new ArrayDeque<>();
     private final Queue<Runnable> responses = new ArrayDeque<>();
-    private final ThreadLocal<Flush> flushes = new ThreadLocal<>();
+    private final Map<Thread, Flush> flushes = new HashMap<>();
     private final ProgressWriter writer = new ProgressWriter(new Target(), new Timer());
 
     private SplittableRandom random;
@@ -89,9 +91,9 @@ class ProgressWriterRaces {
     private void flush() {
         int due = reported;
         var flush = new Flush();
-        flushes.set(flush);
+        flushes.put(Thread.currentThread(), flush);
         writer.flush();
-        flushes.remove();
+        flushes.remove(Thread.currentThread());
         check(flush.value >= due || stored >= due, "the next command could overtake %d", due);
     }
 
@@ -123,7 +125,7 @@ class ProgressWriterRaces {
             int value = body.size();
             check(value >= submitted, "%d is submitted after %d", value, submitted);
             submitted = value;
-            Flush flush = flushes.get();
+            Flush flush = flushes.get(Thread.currentThread());
             if (flush != null) {
                 flush.value = value;
             } else {

@@ -27,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 
 /** A real worker on a {@link RacingNode}, whose handlers and callers check its promises. Only one thread runs at a time. */
+@SuppressWarnings("ThreadPriorityCheck") // a yield lets the controlled scheduler switch
 final class RacingWorker {
     static final PayloadCodec<String> TEXT = PayloadCodec.string();
 
