@@ -217,6 +217,28 @@ class OverlappingFetchesTest {
         assertThat(replica.history.get(replica.history.size() - 1)).containsExactly(4L);
     }
 
+    /** With {@code orTimeout} in a loop on many threads, the head of the line is always about to cancel. */
+    @ParameterizedTest
+    @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+    void aMessageIsDeliveredAlthoughTheOldestCallerCancelsDuringEachCommand(boolean leases, boolean beforeItIsSent) {
+        FetchMode mode = leases ? FetchMode.LEASE : FetchMode.TAKE;
+        IntStream.range(0, 4).forEach(i -> enter(mode, 1, MINUTE));
+        replica.commitRemote(send(1));
+        applyNext();
+        for (int oldest = 0; oldest < 20 && replica.canCommit(); oldest++) {
+            if (beforeItIsSent) {
+                callers.get(oldest).cancel(false);
+            }
+            replica.commit();
+            callers.get(oldest).cancel(false);
+            enter(mode, 1, MINUTE);
+            if (replica.canApply()) {
+                applyNext();
+            }
+        }
+        assertThat(outcomes()).startsWith("CancellationException", "1 messages", "pending");
+    }
+
     @Test
     void everyCallerLearnsThatItsResponseWasLost() {
         commitTwoTakes();
