@@ -12,8 +12,11 @@ final class Fetch {
     /** The callers that have not left, in arrival order. Empty once the fetch has ended. */
     final Set<Caller<?>> callers;
 
-    /** The {@linkplain Caller#sequence number} of the newest caller that it was proposed for. */
-    final long lastCaller;
+    /** The {@linkplain Caller#sequence number} of the newest caller that has belonged to it. */
+    long lastCaller;
+
+    /** The number of the newest caller that had arrived at its proposal. A later one may have observed a purge since. */
+    final long lastArrival;
 
     /** See {@link Caller#runLength}. */
     final int runLength;
@@ -48,9 +51,10 @@ final class Fetch {
     List<FetchedMessage> arrived;
 
     /** @param callers at least one, in arrival order */
-    Fetch(List<Caller<?>> callers, long submittedAt, long deadline) {
+    Fetch(List<Caller<?>> callers, long lastArrival, long submittedAt, long deadline) {
         this.callers = new LinkedHashSet<>(callers);
         this.lastCaller = callers.get(callers.size() - 1).sequence;
+        this.lastArrival = lastArrival;
         this.runLength = callers.get(0).runLength;
         this.submittedAt = submittedAt;
         this.deadline = deadline;

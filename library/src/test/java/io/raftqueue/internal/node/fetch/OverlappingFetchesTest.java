@@ -177,28 +177,29 @@ class OverlappingFetchesTest {
     }
 
     @Test
-    void lostBatchTakesOfCancelledCallersAffectNobodyElse() {
+    void lostBatchTakesOfCancelledCallersAffectOnlyTheSuccessorInTheNewest() {
         IntStream.of(3, 3, 1, 1, 1, 1, 1, 1).forEach(max -> enter(FetchMode.TAKE, max, MINUTE));
         loseFetchesOfCancelledCallers(2, 3, 3);
-        assertThat(outcomes().subList(2, 8)).containsOnly("pending");
+        assertThat(outcomes().get(2)).isEqualTo(UNKNOWN);
+        assertThat(outcomes().subList(3, 8)).containsOnly("pending");
         clock.advance(Duration.ofMinutes(1));
         confirmReads();
-        assertThat(outcomes().subList(2, 8)).containsOnly("0 messages");
+        assertThat(outcomes().subList(3, 8)).containsOnly("0 messages");
     }
 
     @Test
-    void aLostTakeFailsThoseOfItsCallersThatHaveNotLeft() {
+    void aLostTakeFailsItsRemainingCallerAndTheSuccessorOfTheOther() {
         IntStream.of(1, 1, 5, 1).forEach(max -> enter(FetchMode.TAKE, max, MINUTE));
         loseFetchesOfCancelledCallers(1, 2);
-        assertThat(outcomes().subList(1, 4)).containsExactly(UNKNOWN, "pending", "pending");
+        assertThat(outcomes().subList(1, 4)).containsExactly(UNKNOWN, UNKNOWN, "pending");
     }
 
     @ParameterizedTest
-    @CsvSource({"0, " + UNKNOWN, "1, CancellationException"})
-    void aLostLeaseFailsOnlyItsOwnCaller(int cancelling, String own) {
+    @CsvSource({"0, " + UNKNOWN + ", pending", "1, CancellationException, " + UNKNOWN})
+    void aLostLeaseFailsOnlyOneCaller(int cancelling, String first, String second) {
         IntStream.of(3, 1, 1).forEach(max -> enter(FetchMode.LEASE.withRuns(FetchMode.Runs.OF_GROUPS), max, MINUTE));
         loseFetchesOfCancelledCallers(cancelling, 1);
-        assertThat(outcomes()).containsExactly(own, "pending", "pending");
+        assertThat(outcomes()).containsExactly(first, second, "pending");
     }
 
     @Test
@@ -237,6 +238,38 @@ class OverlappingFetchesTest {
             }
         }
         assertThat(outcomes()).startsWith("CancellationException", "1 messages", "pending");
+    }
+
+    @Test
+    void aCallerThatArrivesAfterAPurgeDoesNotSucceedOneThatCancels() {
+        replica.commitRemote(send(1));
+        applyNext();
+        enter(FetchMode.TAKE, 1, MINUTE);
+        replica.commit();
+        replica.commitRemote(new Command.Purge("orders"));
+        replica.applyNext();
+        replica.applyNext();
+        enter(FetchMode.TAKE, 1, MINUTE);
+        callers.get(0).cancel(false);
+        completeCommands();
+        assertThat(outcomes()).containsExactly("CancellationException", "pending");
+    }
+
+    @Test
+    void noSuccessorOvertakesTheCallerOfALaterFetch() {
+        IntStream.of(1, 1, 1).forEach(max -> enter(FetchMode.TAKE, max, MINUTE));
+        for (int i = 0; i < 2; i++) {
+            replica.commitRemote(send(1));
+            applyNext();
+        }
+        replica.commit();
+        replica.commit();
+        callers.get(0).cancel(false);
+        applyNext();
+        assertThat(outcomes().get(2)).isEqualTo("pending");
+        applyNext();
+        completeCommands();
+        assertThat(outcomes()).containsExactly("CancellationException", "1 messages", "1 messages");
     }
 
     @Test
