@@ -156,6 +156,9 @@ final class SimulatedQueue {
     int maxDeliveries = 20;
     boolean pipelined;
 
+    /** The opposite of the usual order, which a server sees if a client's requests overtake each other. */
+    boolean servesNewestRequestFirst;
+
     /** The number of groups that new messages are spread over. */
     int groups;
 
@@ -289,7 +292,7 @@ final class SimulatedQueue {
 
     private void serve() {
         while (!ready.isEmpty() && !waiting.isEmpty()) {
-            LeaseRequest request = waiting.keySet().iterator().next();
+            LeaseRequest request = List.copyOf(waiting.keySet()).get(servesNewestRequestFirst ? waiting.size() - 1 : 0);
             List<Leased> messages = new ArrayList<>();
             List<Leased> ungrouped = new ArrayList<>();
             List<Leased> run = ungrouped;
