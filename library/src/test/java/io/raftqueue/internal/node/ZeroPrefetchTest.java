@@ -26,7 +26,8 @@ class ZeroPrefetchTest {
         try (var fixture = new SingleNodeFixture(AccessMode.MEMBER, clock, 1 << 20, 1_000)) {
             RaftQueue<String> jobs = fixture.queue().pipelined();
             // The first batch ends within the run of group b, and c occupies the other handler.
-            jobs.sendAll(List.of("a1", "b1", "b2", "c1"), job -> SendOptions.none().group(job.substring(0, 1)));
+            jobs.sendAll(
+                    List.of("a1", "b1", "b2", "c1"), job -> SendOptions.none().group(job.substring(0, 1)));
             fixture.replica.holdOnly(DeliveryCommand.Ack.class);
             jobs.subscribe(WorkerOptions.of(2).prefetch(0), 2, Duration.ZERO, batch -> {
                 batch.forEach(job -> started.add(job.payload()));
@@ -45,7 +46,9 @@ class ZeroPrefetchTest {
                 }
 
                 assertThat(started).containsExactlyInAnyOrder("a1", "b1", "c1");
-                assertThat(fixture.replica.barriers.get() - barriers).as("polls").isZero();
+                assertThat(fixture.replica.barriers.get() - barriers)
+                        .as("polls")
+                        .isZero();
             } finally {
                 fixture.replica.release();
                 mayReturn.countDown();

@@ -182,7 +182,8 @@ final class HandlingWorker<T> implements Worker {
 
     private void report(VoidEvent<T> event) {
         // Only a fixed prefetch needs to know: an automatic one requests only what the handlers will start soon.
-        boolean ready = options.prefetch() <= 0 || queue.hasReadyMessages();
+        // Without a prefetch, no message counts as ready, so that nothing is requested unless a handler is free.
+        boolean ready = options.prefetch() > 0 && queue.hasReadyMessages();
         boolean unused = ask((machine, now) -> {
             machine.onQueueState(ready);
             event.apply(machine, now);

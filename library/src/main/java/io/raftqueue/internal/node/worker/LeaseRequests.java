@@ -91,6 +91,15 @@ final class LeaseRequests<M extends HeldMessage> {
         open.forEach(this::cancel);
     }
 
+    /** Cancels the requests that wait for messages. */
+    void cancelWaiting() {
+        for (int i = 0; i < open.size(); i++) {
+            if (open.get(i).state == LeaseRequest.State.WANTED && open.get(i).waitNanos > 0) {
+                cancel(open.get(i));
+            }
+        }
+    }
+
     private void cancel(LeaseRequest request) {
         if (request.state != LeaseRequest.State.CANCELLED) {
             request.state = LeaseRequest.State.CANCELLED;

@@ -631,6 +631,9 @@ final class WorkerMachine<M extends HeldMessage> {
         if (state == State.ACTIVE) {
             requestThread(now); // first, because a message is waiting for it
             requestMessages(now);
+            if (!prefetch.isAutomatic() && queueIsEmpty && freeSlots() == 0) {
+                requests.cancelWaiting(); // a later request has overtaken it, and has occupied its handler
+            }
         }
         if (state != State.ACTIVE || !settlements.isAnyInFlight()) {
             flushAcks(now);

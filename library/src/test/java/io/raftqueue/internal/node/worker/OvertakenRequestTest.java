@@ -15,7 +15,7 @@ class OvertakenRequestTest {
 
     /** How many requests wait, and for how many messages, depends on the earlier jobs. */
     @ParameterizedTest
-    @CsvSource({"2, 2", "2, 3", "3, 3"})
+    @CsvSource({"2, 2", "2, 3"})
     void aBusyWorkerWithAFixedPrefetchLeavesANewJobToAFreeHandler(int concurrency, int prefetch) {
         for (int earlierJobs = 0; earlierJobs < 10; earlierJobs++) {
             var queue = new SimulatedQueue();

@@ -187,7 +187,7 @@ final class SimulatedWorker {
         if (deferred != null) {
             deferred.add(event);
         } else if (!crashed) {
-            machine.onQueueState(!fixedPrefetch || queue.hasReady());
+            machine.onQueueState(fixedPrefetch && queue.hasReady());
             event.accept(queue.now());
             machine.takeEffects().forEach(this::perform);
             maxUnstarted = Math.max(maxUnstarted, unstarted.size());
