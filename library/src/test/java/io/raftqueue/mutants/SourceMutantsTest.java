@@ -46,8 +46,8 @@ class SourceMutantsTest {
                 "node.PutBackTest#cancelledTakeRestoresThePosition",
                 change(
                         "node/fetch/WaitingCallers",
-                        "inTransit.putBack(messages, outside); // no caller",
-                        "messages.size(); // no caller")),
+                        "inTransit.putBack(messages.subList(from, messages.size()), outside);",
+                        "")),
         A_CANCELLED_FUTURE_GETS_ITS_MESSAGE(
                 "node.PutBackTest#cancelledTakeRestoresThePosition",
                 change("node/fetch/Caller", "onWithdraw.run();", ""),
@@ -57,17 +57,17 @@ class SourceMutantsTest {
                 "node.PutBackTest#nextPollDoesNotOvertakeAReturningMessage",
                 change(
                         "node/fetch/WaitingCallers",
-                        "return !paused && fetches.cancelled == 0 && waitQueue",
-                        "return !paused && waitQueue")),
+                        "!line.isEmpty() && !fetches.mayReturnSurplus()",
+                        "!line.isEmpty()")),
         LEADERLESS_TAKE_FAILS_WAITERS(
                 "node.WaitingCallersTest#waitersOutliveATimeWithoutALeader",
                 change(
                         "node/fetch/WaitingCallers",
-                        "= !caller.waiting && caller.stopReason == null && caller.deadline - fetch.deadline <= 0;",
-                        "= caller.stopReason == null;")),
+                        "!caller.isWaiting() && caller.stopReason == null && caller.deadline - fetch.deadline <= 0;",
+                        "caller.stopReason == null;")),
         STALE_EMPTY_RESULT_ENDS_A_WAIT(
                 "node.WaitingCallersTest#expiredWaitRechecksTheQueue",
-                change("node/fetch/WaitingCallers", "!caller.waitedAfter(fetch.submittedAt)", "!caller.waiting")),
+                change("node/fetch/WaitingCallers", "!caller.waitedAfter(fetch.submittedAt)", "!caller.isWaiting()")),
         CLOSE_LOSES_IN_FLIGHT_FETCHES(
                 "node.PutBackTest#closeReturnsUnclaimedMessages",
                 change("node/ReplicatedNode", "consumers.finish(exception);", "")),
