@@ -97,6 +97,16 @@ abstract class CommandWorkers implements SimulatedWorkers {
         }
     }
 
+    /**
+     * Processes the results before a member ends. If it has failed in the batch that committed them, the committed history
+     * cannot judge them yet, and they count as never received.
+     */
+    final void processLastResults(SimulatedMember gone) {
+        if (!gone.up || gone.core.state().appliedIndex() <= nodes.committed.size()) {
+            processResults();
+        }
+    }
+
     @Override
     public void abandonCalls(SimulatedMember gone) {
         calls.removeIf(call -> call.at() == gone);

@@ -174,7 +174,7 @@ final class JobWorkers extends CommandWorkers {
 
     @Override
     public void abandonCalls(SimulatedMember gone) {
-        processResults();
+        processLastResults(gone);
         super.abandonCalls(gone);
     }
 

@@ -252,7 +252,7 @@ final class NodeWorkers extends CommandWorkers {
 
     @Override
     public void abandonCalls(SimulatedMember gone) {
-        processResults();
+        processLastResults(gone);
         super.abandonCalls(gone);
     }
 
