@@ -132,8 +132,12 @@ class HarmlessSamplingTest {
         return node.queue("orders", PayloadCodec.string());
     }
 
+    /**
+     * A start scans a sealed segment whose summary was not ready for the snapshot, and caches the last 32 MiB that it has
+     * scanned. More than that must follow, or the damaged body could be served from memory.
+     */
     private static void fill(RaftNode node, boolean sealSegment) {
-        for (int i = 0; i < (sealSegment ? 9 : 7); i++) {
+        for (int i = 0; i < (sealSegment ? 18 : 7); i++) {
             node.queue("other", PayloadCodec.string()).sendAll(Collections.nCopies(20, "x".repeat(100_000)));
         }
         node.snapshot().join();
