@@ -22,8 +22,7 @@ enum Excuse {
     RESERVE_USED_UP(
             "server-launcher/docs/deployment.md",
             "If that uses up the node's reserve, it responds with 507 until space is freed"),
-    NO_SPACE_FOR_SEND(
-            "server-launcher/docs/deployment.md", "A large send that was accepted before that never uses the reserve"),
+    NO_SPACE_FOR_ENTRY("server-launcher/docs/deployment.md", "A large entry never uses the reserve"),
     NO_SPACE_FOR_REPAIR("server-launcher/docs/disaster-recovery.md", "The node has no space for the repaired messages"),
     NO_SPACE_FOR_SNAPSHOT("library/docs/design-storage.md", "Otherwise its readiness names the space that it needs.");
 

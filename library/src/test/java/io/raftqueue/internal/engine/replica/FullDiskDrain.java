@@ -79,7 +79,7 @@ final class FullDiskDrain {
         Predicate<SimulatedMember> isShort = m -> false;
         for (Shortage shortage : List.of(
                 new Shortage(Excuse.RESERVE_USED_UP, this::hasUsedUpReserve),
-                new Shortage(Excuse.NO_SPACE_FOR_SEND, this::lacksSpaceForSend),
+                new Shortage(Excuse.NO_SPACE_FOR_ENTRY, this::lacksSpaceForEntry),
                 new Shortage(Excuse.NO_SPACE_FOR_SNAPSHOT, this::lacksSpaceForSnapshot),
                 new Shortage(Excuse.NO_SPACE_FOR_REPAIR, this::lacksSpaceForRepair))) {
             isShort = isShort.or(shortage.affects());
@@ -111,15 +111,19 @@ final class FullDiskDrain {
 
     /** A small entry needs a segment, and must leave room for a snapshot. */
     private boolean hasUsedUpReserve(SimulatedMember m) {
-        // Sends are admitted by the space of a majority, so they can fill a disk that is smaller than the others.
-        boolean hadLessSpace = m.disk.hasForeignFiles() || plan.disks() == NodePlan.Disks.MIXED;
         long reserve = m.disk.names().contains("reserve") ? plan.reserveBytes() : 0;
-        return hadLessSpace && m.disk.usableBytes() + reserve < 3 * plan.marginBytes();
+        return hadLessSpace(m) && m.disk.usableBytes() + reserve < 3 * plan.marginBytes();
+    }
+
+    /** Sends are admitted by the space of a majority, so they can fill a disk that is smaller than the others. */
+    private boolean hadLessSpace(SimulatedMember m) {
+        return m.disk.hasForeignFiles() || plan.disks() == NodePlan.Disks.MIXED;
     }
 
     /** Only small entries may use the reserve. */
-    private boolean lacksSpaceForSend(SimulatedMember m) {
-        long bytes = oracle.members.uncommittedBytes();
+    private boolean lacksSpaceForEntry(SimulatedMember m) {
+        long bytes = Math.max(
+                oracle.members.uncommittedBytes(), hadLessSpace(m) ? oracle.members.nextEntryBytes(m) : 0);
         return bytes > plan.marginBytes()
                 && m.disk.usableBytes() < bytes + 2 * plan.reserveBytes() + plan.segmentBytes();
     }

@@ -218,8 +218,14 @@ final class MemberLedger {
 
     /** Returns the size of the entries that await their commit. They may have been admitted while more space was available. */
     long uncommittedBytes() {
-        entryBytes.headMap((long) nodes.committed.size(), true).clear();
-        return entryBytes.values().stream().mapToLong(Integer::longValue).sum();
+        return entryBytes.tailMap((long) nodes.committed.size(), false).values().stream()
+                .mapToLong(Integer::longValue)
+                .sum();
+    }
+
+    /** Returns the size of the entry that follows the member's log, or 0. A majority with more space may have committed it. */
+    long nextEntryBytes(SimulatedMember m) {
+        return m.up ? entryBytes.getOrDefault(m.core.log.lastIndex() + 1, 0) : 0;
     }
 
     long snapshotBytes() {
