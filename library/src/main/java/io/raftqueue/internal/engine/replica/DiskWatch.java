@@ -44,8 +44,9 @@ final class DiskWatch {
             checking = true;
             background.execute(() -> {
                 try {
-                    unusedActiveBytes = log.unusedActiveBytes(); // first, so that a new segment does not count twice
+                    long unused = log.unusedActiveBytes(); // first, so that a new segment does not count twice
                     missingSpareBytes = log.missingSpareBytes();
+                    unusedActiveBytes = missingSpareBytes < log.options().segmentBytes() ? unused : 0;
                     spaceForMaintenance = log.spaceForMaintenance();
                     stats = log.disk();
                     checks.incrementAndGet();
@@ -96,7 +97,10 @@ final class DiskWatch {
         return missingSpareBytes;
     }
 
-    /** Returns {@link SegmentedLog#unusedActiveBytes} as of the last check. */
+    /**
+     * Returns {@link SegmentedLog#unusedActiveBytes} as of the last check, or 0 if no next segment was preallocated then. That one
+     * was about to take as much from the free space.
+     */
     long unusedActiveBytes() {
         return unusedActiveBytes;
     }
