@@ -130,10 +130,18 @@ final class QueueDiagnostics {
     /**
      * @param seenNanos when it was first sampled, which orders the leases of a consumer
      * @param overtaken whether a later lease of its consumer has ended
+     * @param read whether its progress has been read
      */
-    private record Lease(Listed message, long seenNanos, Blocking held, boolean overtaken) {
-        Lease with(Blocking next) {
-            return new Lease(message, seenNanos, next, overtaken);
+    private record Lease(Listed message, long seenNanos, Blocking held, boolean overtaken, boolean read) {
+        static Lease first(Listed message, long now) {
+            return new Lease(message, now, new Blocking(now, null, false), false, false);
+        }
+
+        /** The progress that is read first may be that of an earlier delivery, so it restarts the time but is no advance. */
+        Lease with(@Nullable JobState job, long now) {
+            Blocking seen = Blocking.observe(held, job, now);
+            Blocking next = new Blocking(seen.since(), seen.progress(), read && seen.advanced());
+            return new Lease(message, seenNanos, next, overtaken, true);
         }
 
         /** Takes the ages of its consumer's leases that have just ended, and of those that have just advanced. */
@@ -144,7 +152,8 @@ final class QueueDiagnostics {
                     message,
                     seenNanos,
                     waited ? new Blocking(now, held.progress(), false) : held,
-                    overtaken || ended.getMin() < age);
+                    overtaken || ended.getMin() < age,
+                    read);
         }
     }
 
@@ -526,20 +535,17 @@ final class QueueDiagnostics {
         Map<Long, Lease> leases = new HashMap<>();
         for (Listed message : leased) {
             Lease known = before.get(message.id());
-            JobState job = jobs.get(message.id());
-            leases.put(
-                    message.id(),
-                    known == null || !known.message().equals(message)
-                            ? new Lease(message, now, Blocking.observe(null, job, now), false)
-                            : known.with(Blocking.observe(known.held(), job, now)));
+            Lease lease = known != null && known.message().equals(message) ? known : Lease.first(message, now);
+            leases.put(message.id(), leases.size() < SAMPLE_JOBS ? lease.with(jobs.get(message.id()), now) : lease);
         }
         Map<String, LongSummaryStatistics> ended = new HashMap<>();
         Map<String, LongSummaryStatistics> advanced = new HashMap<>();
         before.forEach((id, lease) -> {
             Lease next = leases.get(id);
-            if (!lease.equals(next)) {
-                ages(next != null && next.message().equals(lease.message()) ? advanced : ended, lease)
-                        .accept(now - lease.seenNanos());
+            if (next == null || !next.message().equals(lease.message())) {
+                ages(ended, lease).accept(now - lease.seenNanos());
+            } else if (next.held().since() != lease.held().since()) {
+                ages(advanced, lease).accept(now - lease.seenNanos());
             }
         });
         leases.replaceAll((id, lease) -> lease.after(ages(ended, lease), ages(advanced, lease), now));

@@ -176,6 +176,39 @@ class HealthMonitorTest {
                 .containsExactly(hanging);
     }
 
+    /** Progress is read only for the first 16 leases, so a later message shows its old progress when it moves up. */
+    @Test
+    void theProgressOfAnEarlierDeliveryIsNoAdvance() throws InterruptedException {
+        RaftQueue<String> jobs = queue("jobs");
+        jobs.sendAll(Collections.nCopies(17, "job"));
+        List<Delivery<String>> prefetched = new ArrayList<>();
+        while (prefetched.size() < 17) {
+            prefetched.add(leaseForAnHour(jobs));
+        }
+        reportProgress(jobs, prefetched.get(16), 1);
+        prefetched.get(16).release();
+        leaseForAnHour(jobs);
+        run(10);
+        prefetched.get(0).ack();
+        reportProgress(jobs, prefetched.get(1), 5);
+        assertThat(changes).isEmpty();
+    }
+
+    @Test
+    void aJobThatMovesUpIsNotBlamedForTheTimeInWhichItsProgressWasNotRead() throws InterruptedException {
+        RaftQueue<String> jobs = queue("jobs");
+        jobs.sendAll(Collections.nCopies(17, "job"));
+        List<Delivery<String>> first = new ArrayList<>();
+        while (first.size() < 16) {
+            first.add(leaseForAnHour(jobs));
+        }
+        reportProgress(jobs, leaseForAnHour(node.withConsumer(jobs, "other")), 1);
+        reportProgress(jobs, first.get(0), 5);
+        first.forEach(Delivery::ack);
+        run(30);
+        assertThat(changes).isEmpty();
+    }
+
     @Test
     void aJobThatHasAdvancedHangsBesideOneThatStillDoes() throws InterruptedException {
         RaftQueue<String> jobs = queue("jobs");
