@@ -102,7 +102,7 @@ public final class LogDamage {
     void notePeers(@Nullable Configuration configuration) {
         if (parts.purpose == LogComponents.Purpose.MEMBER
                 && configuration != null
-                && configuration.members().size() > 1) {
+                && !configuration.without(parts.incarnation).members().isEmpty()) {
             repairable = true;
             toleratedAtStart = true;
         }

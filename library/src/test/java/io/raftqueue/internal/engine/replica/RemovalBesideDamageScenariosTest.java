@@ -92,6 +92,18 @@ class RemovalBesideDamageScenariosTest {
         assertThat(remove(follower, false)).isCompleted();
     }
 
+    /** A read of a damaged body would stop it before its first tick, although it then lists one other member. */
+    @Test
+    void aMemberThatWasRemovedFromTwoStartsAsRepairable() {
+        start(2);
+        assertThat(remove(follower, false)).isCompleted();
+        scenario.within(10, () -> follower.core.consensus.configuration().members().size() == 1);
+
+        scenario.nodes.restart(follower);
+
+        assertThat(follower.core.log.damage().isRepairable()).isTrue();
+    }
+
     /** Each has the only intact copy of what the other one lacks. */
     @Test
     void aDamagedVoterStaysWhileAllAreDamaged() {
