@@ -5,9 +5,6 @@ import static io.raftqueue.internal.engine.log.MissingBodiesTest.format;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.raftqueue.internal.engine.consensus.Configuration;
-import io.raftqueue.internal.engine.consensus.InternalEntryCodec;
-import io.raftqueue.internal.engine.consensus.Member;
 import io.raftqueue.internal.engine.log.disk.DryRunDirectory;
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
 import io.raftqueue.simulation.TestFiles;
@@ -15,7 +12,6 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
-import java.util.UUID;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -26,13 +22,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Verifies and repairs logs on simulated disks. The test takes the place of the network. */
 @Tag("deterministic")
 class BodyRepairTest {
-    private static final UUID CLUSTER = new UUID(7, 7);
-    private static final byte[] MEMBERS = InternalEntryCodec.encode(new Configuration(
-            CLUSTER,
-            List.of(
-                    new Member("a", new UUID(1, 1), "127.0.0.1:1", "", true),
-                    new Member("b", new UUID(2, 2), "127.0.0.1:2", "", true))));
-
     private LogOptions options = LogFixture.SMALL.withTailCacheBytes(0);
 
     /** The log of a member of a cluster. */
@@ -45,15 +34,15 @@ class BodyRepairTest {
             this.disk = disk;
             DataDirectory directory = DataDirectory.open(disk, "a", () -> LogFixture.INCARNATION);
             log = directory.openLog(options, LogQueueModel.BODIES, Runnable::run);
-            directory.adoptCluster(CLUSTER);
+            directory.adoptCluster(LogFixture.CLUSTER);
             model = new LogQueueModel(log);
         }
 
         void snapshot() {
             log.committed(model.applied);
             StoredSnapshot state = model.draft().snapshot();
-            log.publish(log.draftSnapshot(
-                    new StoredSnapshot(state.index(), state.term(), state.clusterTime(), state.state(), MEMBERS)));
+            log.publish(log.draftSnapshot(new StoredSnapshot(
+                    state.index(), state.term(), state.clusterTime(), state.state(), LogFixture.TWO_MEMBERS)));
         }
 
         LogDamage.Status verify() {

@@ -3,7 +3,10 @@ package io.raftqueue.internal.engine.log;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.base.wire.ByteSource;
+import io.raftqueue.internal.engine.consensus.Configuration;
 import io.raftqueue.internal.engine.consensus.Entry;
+import io.raftqueue.internal.engine.consensus.InternalEntryCodec;
+import io.raftqueue.internal.engine.consensus.Member;
 import io.raftqueue.internal.engine.log.disk.DiskDirectory;
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
 import java.io.ByteArrayOutputStream;
@@ -20,6 +23,15 @@ final class LogFixture implements AutoCloseable {
             .withTailCacheBytes(1 << 20)
             .withRetainedBytes(0)
             .withWatermark(0, 0);
+
+    static final UUID CLUSTER = new UUID(7, 7);
+
+    /** A log whose snapshot has this configuration expects that another member can supply bodies. */
+    static final byte[] TWO_MEMBERS = InternalEntryCodec.encode(new Configuration(
+            CLUSTER,
+            List.of(
+                    new Member("a", new UUID(1, 1), "127.0.0.1:1", "", true),
+                    new Member("b", new UUID(2, 2), "127.0.0.1:2", "", true))));
 
     /** Reads test bodies: the payload is a sequence of (length, bytes). */
     static final BodyReader BODIES = bodiesFrom(0);

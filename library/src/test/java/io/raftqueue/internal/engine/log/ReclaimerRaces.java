@@ -4,9 +4,6 @@ import static io.raftqueue.simulation.Racing.check;
 import static io.raftqueue.simulation.Racing.together;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.raftqueue.internal.engine.consensus.Configuration;
-import io.raftqueue.internal.engine.consensus.InternalEntryCodec;
-import io.raftqueue.internal.engine.consensus.Member;
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
 import io.raftqueue.simulation.Race;
 import io.raftqueue.simulation.Racing;
@@ -16,7 +13,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
-import java.util.UUID;
 import java.util.concurrent.Semaphore;
 import java.util.function.BooleanSupplier;
 
@@ -25,13 +21,6 @@ import java.util.function.BooleanSupplier;
  * message must return its bytes, as must a start after a power cut at the end.
  */
 class ReclaimerRaces {
-    private static final UUID CLUSTER = new UUID(7, 7);
-    private static final byte[] MEMBERS = InternalEntryCodec.encode(new Configuration(
-            CLUSTER,
-            List.of(
-                    new Member("a", new UUID(1, 1), "127.0.0.1:1", "", true),
-                    new Member("b", new UUID(2, 2), "127.0.0.1:2", "", true))));
-
     /** Its small messages are never taken, so compaction moves them. */
     private static final long KEPT = 1;
     /** Its large messages fill the segments, and are soon taken. */
@@ -61,7 +50,7 @@ class ReclaimerRaces {
             LogOptions options = LogFixture.SMALL.withTailCacheBytes(cacheBytes).withMetadataCacheBytes(cacheBytes);
             directory = DataDirectory.open(disk, "a", () -> LogFixture.INCARNATION);
             log = directory.openLog(options, LogQueueModel.BODIES, Runnable::run);
-            directory.adoptCluster(CLUSTER);
+            directory.adoptCluster(LogFixture.CLUSTER);
             model = new LogQueueModel(log);
         }
 
@@ -79,8 +68,8 @@ class ReclaimerRaces {
         SnapshotDraft draft() {
             log.committed(model.applied);
             StoredSnapshot state = model.draft().snapshot();
-            return log.draftSnapshot(
-                    new StoredSnapshot(state.index(), state.term(), state.clusterTime(), state.state(), MEMBERS));
+            return log.draftSnapshot(new StoredSnapshot(
+                    state.index(), state.term(), state.clusterTime(), state.state(), LogFixture.TWO_MEMBERS));
         }
 
         void checkBodies(String when) {

@@ -60,7 +60,8 @@ class DiskWatchTest {
     @Test
     void aNewSegmentDoesNotCountAsFreeBeforeItsSuccessorIsAllocated() {
         var background = new ArrayDeque<Runnable>();
-        SegmentedLog rolling = DataDirectory.open(new SimulatedDisk().capacity(64 << 20), "node01", () -> new UUID(1, 1))
+        SegmentedLog rolling = DataDirectory.open(
+                        new SimulatedDisk().capacity(64 << 20), "node01", () -> new UUID(1, 1))
                 .openLog(LogOptions.defaults().withSegmentBytes(512 << 10), CommandCodec::locate, background::add);
         var measuring = new DiskWatch(rolling, Runnable::run);
         for (int index = 1; index <= 12; index++) {

@@ -122,8 +122,8 @@ final class FullDiskDrain {
 
     /** Only small entries may use the reserve. */
     private boolean lacksSpaceForEntry(SimulatedMember m) {
-        long bytes = Math.max(
-                oracle.members.uncommittedBytes(), hadLessSpace(m) ? oracle.members.nextEntryBytes(m) : 0);
+        long bytes =
+                Math.max(oracle.members.uncommittedBytes(), hadLessSpace(m) ? oracle.members.nextEntryBytes(m) : 0);
         return bytes > plan.marginBytes()
                 && m.disk.usableBytes() < bytes + 2 * plan.reserveBytes() + plan.segmentBytes();
     }

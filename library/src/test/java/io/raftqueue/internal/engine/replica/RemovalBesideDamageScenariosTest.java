@@ -97,7 +97,8 @@ class RemovalBesideDamageScenariosTest {
     void aMemberThatWasRemovedFromTwoStartsAsRepairable() {
         start(2);
         assertThat(remove(follower, false)).isCompleted();
-        scenario.within(10, () -> follower.core.consensus.configuration().members().size() == 1);
+        scenario.within(
+                10, () -> follower.core.consensus.configuration().members().size() == 1);
 
         scenario.nodes.restart(follower);
 
