@@ -16,6 +16,7 @@ import io.raftqueue.simulation.TestFiles;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -108,6 +109,35 @@ class RestoredBackupTest extends ClusterTestBase<ClusterFixture> {
         });
         assertThat(acknowledged).isNotEmpty();
         assertThat(drained(3)).containsAll(acknowledged);
+    }
+
+    /** The restored snapshot lists the node that wrote the backup, which is no member of the new cluster. */
+    @Test
+    void aRestoredSingleNodeRefusesToStartWithoutItsBodies() throws Exception {
+        var bytes = new ByteArrayOutputStream();
+        try (var old = ClusterFixture.started(directory.resolve("old"), 1);
+                var next = new ClusterFixture(directory.resolve("next"), 1)) {
+            old.queue(1).send("only copy");
+            old.node(1).backup(bytes);
+            NodeDirectory.at(next.directory(1)).restore(new ByteArrayInputStream(bytes.toByteArray()));
+            next.start(1).awaitReady(TIMEOUT);
+            next.stop(1);
+            List<Path> holders = new ArrayList<>();
+            try (var files = Files.newDirectoryStream(next.directory(1), "*.seg")) {
+                for (Path file : files) {
+                    if (new String(Files.readAllBytes(file), StandardCharsets.ISO_8859_1).contains("only copy")) {
+                        holders.add(file);
+                    }
+                }
+            }
+            assertThat(holders).hasSize(1);
+            byte[] content = Files.readAllBytes(holders.get(0));
+            content[20] ^= 1; // in the header
+            Files.write(holders.get(0), content);
+
+            assertThatThrownBy(() -> next.start(1).awaitReady(TIMEOUT))
+                    .hasStackTraceContaining(holders.get(0).getFileName().toString());
+        }
     }
 
     /** The original cluster keeps running. */

@@ -102,7 +102,7 @@ public final class LogDamage {
     void notePeers(@Nullable Configuration configuration) {
         if (parts.purpose == LogComponents.Purpose.MEMBER
                 && configuration != null
-                && !configuration.without(parts.incarnation).members().isEmpty()) {
+                && configuration.members().size() > 1) {
             repairable = true;
             toleratedAtStart = true;
         }

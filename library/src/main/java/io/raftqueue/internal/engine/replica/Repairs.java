@@ -106,8 +106,13 @@ final class Repairs {
         this.nextRequestId = firstRequestId;
     }
 
-    void tick(long now) {
+    /** Tells the log whether a read of a damaged body may wait for a repair. */
+    void noteSuppliers() {
         log.damage().setRepairable(membership.damage().mayBeSupplied());
+    }
+
+    void tick(long now) {
+        noteSuppliers();
         LogDamage.Status damage = log.damage().status();
         boolean needed = damage.exists() || log.damage().isSnapshotDamaged();
         if (!needed || damage.files() > damagedFiles || (surveyed && !damage.surveyed())) {

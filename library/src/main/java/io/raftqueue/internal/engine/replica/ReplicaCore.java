@@ -189,6 +189,7 @@ final class ReplicaCore implements ConsensusListener, Applier.Listener, Membersh
         consensus.start(point, now);
         wallClock.start();
         membership.tick(now);
+        repairs.noteSuppliers(); // a body may be read before the first tick
     }
 
     private static SnapshotPoint pointOf(StoredSnapshot snapshot) {
