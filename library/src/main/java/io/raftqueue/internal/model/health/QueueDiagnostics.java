@@ -52,8 +52,8 @@ import org.slf4j.LoggerFactory;
  * <p>A group is reported as blocked if its first message has failed, is delayed for more than a minute, or has been leased for
  * a minute without new progress. The first 100 ready messages of each queue are examined.
  *
- * <p>A handler is reported as hanging if one of the first 16 leased messages has no new progress for a minute, or for the
- * queue's lease if that is longer. They are listed by id, so a hanging one is among them once the earlier ones have ended.
+ * <p>A handler is reported as hanging if one of the 16 oldest leases has no new progress for a minute, or for the queue's
+ * lease if that is longer. A hanging one is among them once the earlier ones have ended.
  *
  * <p>A leased message may only be prefetched. So until its own progress changes, both times restart whenever a message that its
  * consumer leased no later ends or advances. A job may advance for hours, so that no longer counts once a later lease of the
@@ -133,8 +133,10 @@ final class QueueDiagnostics {
      * @param read whether its progress has been read
      */
     private record Lease(Listed message, long seenNanos, Blocking held, boolean overtaken, boolean read) {
-        static Lease first(Listed message, long now) {
-            return new Lease(message, now, new Blocking(now, null, false), false, false);
+        static Lease of(Listed message, @Nullable Lease known, long now) {
+            return known != null && known.message().equals(message)
+                    ? known
+                    : new Lease(message, now, new Blocking(now, null, false), false, false);
         }
 
         /** The progress that is read first may be that of an earlier delivery, so it restarts the time but is no advance. */
@@ -516,8 +518,14 @@ final class QueueDiagnostics {
             known.leases = Map.of();
             return null;
         }
-        List<Listed> leased = list(queue, MessageState.LEASED, SAMPLE_LEASES);
-        List<Long> first = leased.stream().limit(SAMPLE_JOBS).map(Listed::id).toList();
+        List<Lease> leased = list(queue, MessageState.LEASED, SAMPLE_LEASES).stream()
+                .map(message -> Lease.of(message, known.leases.get(message.id()), now))
+                .sorted(Comparator.comparingLong(lease -> lease.seenNanos() - now))
+                .toList();
+        List<Long> first = leased.stream()
+                .limit(SAMPLE_JOBS)
+                .map(lease -> lease.message().id())
+                .toList();
         Map<Long, JobState> jobs = node.jobStates(node.queue(queue.name(), PayloadCodec.raw()), first);
         known.leases = observeLeases(known.leases, leased, jobs, now);
         long limit = Math.max(WINDOW.toNanos(), queue.settings().lease().toNanos());
@@ -531,12 +539,11 @@ final class QueueDiagnostics {
     }
 
     private static Map<Long, Lease> observeLeases(
-            Map<Long, Lease> before, List<Listed> leased, Map<Long, JobState> jobs, long now) {
+            Map<Long, Lease> before, List<Lease> leased, Map<Long, JobState> jobs, long now) {
         Map<Long, Lease> leases = new HashMap<>();
-        for (Listed message : leased) {
-            Lease known = before.get(message.id());
-            Lease lease = known != null && known.message().equals(message) ? known : Lease.first(message, now);
-            leases.put(message.id(), leases.size() < SAMPLE_JOBS ? lease.with(jobs.get(message.id()), now) : lease);
+        for (Lease lease : leased) {
+            long id = lease.message().id();
+            leases.put(id, leases.size() < SAMPLE_JOBS ? lease.with(jobs.get(id), now) : lease);
         }
         Map<String, LongSummaryStatistics> ended = new HashMap<>();
         Map<String, LongSummaryStatistics> advanced = new HashMap<>();

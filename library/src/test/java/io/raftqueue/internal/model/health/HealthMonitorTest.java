@@ -176,7 +176,7 @@ class HealthMonitorTest {
                 .containsExactly(hanging);
     }
 
-    /** Progress is read only for the first 16 leases, so a later message shows its old progress when it moves up. */
+    /** Progress is read only for the 16 oldest leases, so a later message shows its old progress when it moves up. */
     @Test
     void theProgressOfAnEarlierDeliveryIsNoAdvance() throws InterruptedException {
         RaftQueue<String> jobs = queue("jobs");
@@ -207,6 +207,41 @@ class HealthMonitorTest {
         first.forEach(Delivery::ack);
         run(30);
         assertThat(changes).isEmpty();
+    }
+
+    /** The retries have lower ids than the running job. */
+    @Test
+    void prefetchedRetriesDoNotHangBehindAJobThatAdvances() throws InterruptedException {
+        RaftQueue<String> jobs = queue("jobs");
+        jobs.sendAll(Collections.nCopies(17, "job"));
+        List<Delivery<String>> retries = new ArrayList<>();
+        while (retries.size() < 16) {
+            retries.add(leaseForAnHour(node.withConsumer(jobs, "other")));
+        }
+        Delivery<String> running = leaseForAnHour(jobs);
+        run(10);
+        for (Delivery<String> retry : retries) {
+            retry.release();
+            leaseForAnHour(jobs);
+        }
+        reportProgress(jobs, running, 5);
+        assertThat(changes).isEmpty();
+    }
+
+    @Test
+    void aJobThatMovesUpWithItsLastProgressHangs() throws InterruptedException {
+        RaftQueue<String> jobs = queue("jobs");
+        jobs.sendAll(Collections.nCopies(17, "job"));
+        List<Delivery<String>> first = new ArrayList<>();
+        while (first.size() < 16) {
+            first.add(leaseForAnHour(jobs));
+        }
+        reportProgress(jobs, leaseForAnHour(jobs), 1);
+        first.subList(1, 16).forEach(Delivery::ack);
+        reportProgress(jobs, first.get(0), 1);
+        first.get(0).ack();
+        run(80);
+        assertThat(changes).containsExactly("+handler-hangs jobs");
     }
 
     @Test
