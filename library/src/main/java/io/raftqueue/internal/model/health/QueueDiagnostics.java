@@ -14,7 +14,6 @@ import io.raftqueue.internal.model.command.ReplicatedQueueStats;
 import io.raftqueue.internal.model.command.Setting;
 import io.raftqueue.internal.model.command.StoredState;
 import io.raftqueue.internal.model.spi.InternalNode;
-import io.raftqueue.internal.model.spi.JobState;
 import io.raftqueue.internal.model.spi.QueueChanges;
 import io.raftqueue.internal.model.spi.RawQueues;
 import java.time.Duration;
@@ -52,8 +51,8 @@ import org.slf4j.LoggerFactory;
  * <p>A group is reported as blocked if its first message has failed, is delayed for more than a minute, or has been leased for
  * a minute without new progress. The first 100 ready messages of each queue are examined.
  *
- * <p>A handler is reported as hanging if one of the 16 oldest leases has no new progress for a minute, or for the queue's
- * lease if that is longer. A hanging one is among them once the earlier ones have ended.
+ * <p>A handler is reported as hanging if its message has no new progress for a minute, or for the queue's lease if that is longer.
+ * The progress of all examined leases is read, because any of them may be the job that others wait for.
  *
  * <p>A leased message may only be prefetched. So until its own progress changes, both times restart whenever a message that its
  * consumer leased no later ends or advances. A job may advance for hours, so that no longer counts once a later lease of the
@@ -75,7 +74,9 @@ final class QueueDiagnostics {
     private static final int SAMPLE_MESSAGES = 100;
     private static final int SAMPLE_BYTES = 1 << 20;
     private static final int SAMPLE_LEASES = 1_000;
-    private static final int SAMPLE_JOBS = 16;
+    /** How many progress values are in memory at once. */
+    private static final int JOBS_PER_READ = 64;
+
     private static final int MAX_BLOCKERS = 3;
     private static final int MIN_FAILURES = 3;
 
@@ -130,20 +131,10 @@ final class QueueDiagnostics {
     /**
      * @param seenNanos when it was first sampled, which orders the leases of a consumer
      * @param overtaken whether a later lease of its consumer has ended
-     * @param read whether its progress has been read
      */
-    private record Lease(Listed message, long seenNanos, Blocking held, boolean overtaken, boolean read) {
-        static Lease of(Listed message, @Nullable Lease known, long now) {
-            return known != null && known.message().equals(message)
-                    ? known
-                    : new Lease(message, now, new Blocking(now, null, false), false, false);
-        }
-
-        /** The progress that is read first may be that of an earlier delivery, so it restarts the time but is no advance. */
-        Lease with(@Nullable JobState job, long now) {
-            Blocking seen = Blocking.observe(held, job, now);
-            Blocking next = new Blocking(seen.since(), seen.progress(), read && seen.advanced());
-            return new Lease(message, seenNanos, next, overtaken, true);
+    private record Lease(Listed message, long seenNanos, Blocking held, boolean overtaken) {
+        Lease with(Blocking next) {
+            return new Lease(message, seenNanos, next, overtaken);
         }
 
         /** Takes the ages of its consumer's leases that have just ended, and of those that have just advanced. */
@@ -154,8 +145,7 @@ final class QueueDiagnostics {
                     message,
                     seenNanos,
                     waited ? new Blocking(now, held.progress(), false) : held,
-                    overtaken || ended.getMin() < age,
-                    read);
+                    overtaken || ended.getMin() < age);
         }
     }
 
@@ -202,9 +192,7 @@ final class QueueDiagnostics {
      * @param advanced whether its progress has changed since it was first seen
      */
     private record Blocking(long since, @Nullable Integer progress, boolean advanced) {
-        static Blocking observe(@Nullable Blocking before, @Nullable JobState job, long now) {
-            EncodedMessage value = job == null ? null : job.progress();
-            Integer progress = value == null ? null : Arrays.hashCode(value.payload());
+        static Blocking observe(@Nullable Blocking before, @Nullable Integer progress, long now) {
             return before != null && Objects.equals(before.progress, progress)
                     ? before
                     : new Blocking(now, progress, before != null);
@@ -518,18 +506,11 @@ final class QueueDiagnostics {
             known.leases = Map.of();
             return null;
         }
-        List<Lease> leased = list(queue, MessageState.LEASED, SAMPLE_LEASES).stream()
-                .map(message -> Lease.of(message, known.leases.get(message.id()), now))
-                .sorted(Comparator.comparingLong(lease -> lease.seenNanos() - now))
-                .toList();
-        List<Long> first = leased.stream()
-                .limit(SAMPLE_JOBS)
-                .map(lease -> lease.message().id())
-                .toList();
-        Map<Long, JobState> jobs = node.jobStates(node.queue(queue.name(), PayloadCodec.raw()), first);
-        known.leases = observeLeases(known.leases, leased, jobs, now);
+        List<Listed> leased = list(queue, MessageState.LEASED, SAMPLE_LEASES);
+        List<Long> ids = leased.stream().map(Listed::id).toList();
+        known.leases = observeLeases(known.leases, leased, hashProgress(queue, ids), now);
         long limit = Math.max(WINDOW.toNanos(), queue.settings().lease().toNanos());
-        return first.stream()
+        return ids.stream()
                 .flatMap(id -> Stream.ofNullable(known.leases.get(id)))
                 .filter(lease -> now - lease.held().since() > limit)
                 .map(lease -> new Diagnosis.Hanging(
@@ -538,21 +519,40 @@ final class QueueDiagnostics {
                 .orElse(null);
     }
 
+    /** Returns a hash of the progress of those messages that have any. */
+    private Map<Long, Integer> hashProgress(QueueStats queue, List<Long> ids) {
+        Map<Long, Integer> hashes = new HashMap<>();
+        for (int from = 0; from < ids.size(); from += JOBS_PER_READ) {
+            List<Long> some = ids.subList(from, Math.min(ids.size(), from + JOBS_PER_READ));
+            node.jobStates(node.queue(queue.name(), PayloadCodec.raw()), some).forEach((id, job) -> {
+                EncodedMessage progress = job.progress();
+                if (progress != null) {
+                    hashes.put(id, Arrays.hashCode(progress.payload()));
+                }
+            });
+        }
+        return hashes;
+    }
+
     private static Map<Long, Lease> observeLeases(
-            Map<Long, Lease> before, List<Lease> leased, Map<Long, JobState> jobs, long now) {
+            Map<Long, Lease> before, List<Listed> leased, Map<Long, Integer> hashes, long now) {
         Map<Long, Lease> leases = new HashMap<>();
-        for (Lease lease : leased) {
-            long id = lease.message().id();
-            leases.put(id, leases.size() < SAMPLE_JOBS ? lease.with(jobs.get(id), now) : lease);
+        for (Listed message : leased) {
+            Lease known = before.get(message.id());
+            Integer progress = hashes.get(message.id());
+            leases.put(
+                    message.id(),
+                    known == null || !known.message().equals(message)
+                            ? new Lease(message, now, Blocking.observe(null, progress, now), false)
+                            : known.with(Blocking.observe(known.held(), progress, now)));
         }
         Map<String, LongSummaryStatistics> ended = new HashMap<>();
         Map<String, LongSummaryStatistics> advanced = new HashMap<>();
         before.forEach((id, lease) -> {
             Lease next = leases.get(id);
-            if (next == null || !next.message().equals(lease.message())) {
-                ages(ended, lease).accept(now - lease.seenNanos());
-            } else if (next.held().since() != lease.held().since()) {
-                ages(advanced, lease).accept(now - lease.seenNanos());
+            if (!lease.equals(next)) {
+                ages(next != null && next.message().equals(lease.message()) ? advanced : ended, lease)
+                        .accept(now - lease.seenNanos());
             }
         });
         leases.replaceAll((id, lease) -> lease.after(ages(ended, lease), ages(advanced, lease), now));
@@ -573,8 +573,8 @@ final class QueueDiagnostics {
                     .distinct()
                     .limit(MAX_BLOCKERS)
                     .toList();
-            Map<Long, JobState> jobs = node.jobStates(node.queue(queue.name(), PayloadCodec.raw()), ids);
-            ids.forEach(id -> blockers.put(id, Blocking.observe(known.blockers.get(id), jobs.get(id), now)));
+            Map<Long, Integer> hashes = hashProgress(queue, ids);
+            ids.forEach(id -> blockers.put(id, Blocking.observe(known.blockers.get(id), hashes.get(id), now)));
         }
         known.blockers = blockers;
         for (var blocker : blockers.entrySet()) {

@@ -176,7 +176,6 @@ class HealthMonitorTest {
                 .containsExactly(hanging);
     }
 
-    /** Progress is read only for the 16 oldest leases, so a later message shows its old progress when it moves up. */
     @Test
     void theProgressOfAnEarlierDeliveryIsNoAdvance() throws InterruptedException {
         RaftQueue<String> jobs = queue("jobs");
@@ -194,24 +193,48 @@ class HealthMonitorTest {
         assertThat(changes).isEmpty();
     }
 
+    /** Leases the next 16 messages for another consumer, and the given number before them only afterwards. */
+    private List<Delivery<String>> leaseRetriesAfterSixteen(RaftQueue<String> jobs, int retries)
+            throws InterruptedException {
+        List<Delivery<String>> leases = new ArrayList<>();
+        while (leases.size() < retries + 16) {
+            leases.add(leaseForAnHour(node.withConsumer(jobs, "other")));
+        }
+        leases.subList(0, retries).forEach(Delivery::release);
+        run(10);
+        for (int i = 0; i < retries; i++) {
+            leases.set(i, leaseForAnHour(jobs));
+        }
+        return leases;
+    }
+
     @Test
-    void aJobThatMovesUpIsNotBlamedForTheTimeInWhichItsProgressWasNotRead() throws InterruptedException {
+    void aPrefetchedMessageDoesNotBlockBehindAYoungJobThatAdvances() throws InterruptedException {
         RaftQueue<String> jobs = queue("jobs");
         jobs.sendAll(Collections.nCopies(17, "job"));
-        List<Delivery<String>> first = new ArrayList<>();
-        while (first.size() < 16) {
-            first.add(leaseForAnHour(jobs));
+        List<Delivery<String>> leases = leaseRetriesAfterSixteen(jobs, 1);
+        jobs.sendAll(List.of("1", "2"), payload -> SendOptions.none().group("g"));
+        leaseForAnHour(jobs);
+        for (byte step = 0; step < 5; step++) {
+            var progress = new EncodedMessage(0, new byte[] {step}, "text/plain", Map.of(), Instant.EPOCH, null);
+            node.jobs(jobs).storeProgress(leases.get(0).receipt(), progress).join();
+            node.jobs(jobs).storeProgress(leases.get(1).receipt(), progress).join();
+            run(20);
         }
-        reportProgress(jobs, leaseForAnHour(node.withConsumer(jobs, "other")), 1);
-        reportProgress(jobs, first.get(0), 5);
-        first.forEach(Delivery::ack);
-        run(30);
         assertThat(changes).isEmpty();
     }
 
-    /** The retries have lower ids than the running job. */
     @Test
-    void prefetchedRetriesDoNotHangBehindAJobThatAdvances() throws InterruptedException {
+    void aRetryHangsBesideSixteenOlderLeasesOfAnotherConsumer() throws InterruptedException {
+        RaftQueue<String> jobs = queue("jobs");
+        jobs.sendAll(Collections.nCopies(17, "job"));
+        reportProgress(jobs, leaseRetriesAfterSixteen(jobs, 1).get(1), 15);
+        assertThat(changes).containsExactly("+handler-hangs jobs");
+    }
+
+    /** The retries have lower ids than the job that they wait for. */
+    @Test
+    void retriesThatArePrefetchedAtOnceDoNotHang() throws InterruptedException {
         RaftQueue<String> jobs = queue("jobs");
         jobs.sendAll(Collections.nCopies(17, "job"));
         List<Delivery<String>> retries = new ArrayList<>();
@@ -219,29 +242,12 @@ class HealthMonitorTest {
             retries.add(leaseForAnHour(node.withConsumer(jobs, "other")));
         }
         Delivery<String> running = leaseForAnHour(jobs);
-        run(10);
         for (Delivery<String> retry : retries) {
             retry.release();
             leaseForAnHour(jobs);
         }
         reportProgress(jobs, running, 5);
         assertThat(changes).isEmpty();
-    }
-
-    @Test
-    void aJobThatMovesUpWithItsLastProgressHangs() throws InterruptedException {
-        RaftQueue<String> jobs = queue("jobs");
-        jobs.sendAll(Collections.nCopies(17, "job"));
-        List<Delivery<String>> first = new ArrayList<>();
-        while (first.size() < 16) {
-            first.add(leaseForAnHour(jobs));
-        }
-        reportProgress(jobs, leaseForAnHour(jobs), 1);
-        first.subList(1, 16).forEach(Delivery::ack);
-        reportProgress(jobs, first.get(0), 1);
-        first.get(0).ack();
-        run(80);
-        assertThat(changes).containsExactly("+handler-hangs jobs");
     }
 
     @Test
