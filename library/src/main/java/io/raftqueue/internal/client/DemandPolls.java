@@ -447,7 +447,7 @@ final class DemandPolls {
         RevokePolls revocation;
         long backoffNanos;
         synchronized (this) {
-            revocation = generation.demands.revocation();
+            revocation = generation.demands.revocation(servers.isProxied());
             backoffNanos = generation.failed ? servers.backoffNanos(++consecutiveFailures) : 0;
         }
         RuntimeException rejection = generation.rejection;

@@ -10,6 +10,7 @@ import io.raftqueue.internal.model.protocol.DemandReport.State;
 import io.raftqueue.internal.model.protocol.ProtocolResponse;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -153,6 +154,9 @@ final class Demands {
 
     /** Queues that the polls in doubt may have leased from. */
     private final Set<String> doubtfulQueues = new LinkedHashSet<>();
+
+    /** The queues for which the polls in doubt have stated demands, which may have ended since. */
+    private final Set<String> statedQueues = new LinkedHashSet<>();
 
     private int polls;
     private int longPolls;
@@ -344,6 +348,7 @@ final class Demands {
         onEnded(request);
         if (maybeApplied) {
             inDoubt.add(request.poll());
+            statedQueues.addAll(leasedQueues(request.added()));
         }
         abandon();
     }
@@ -374,19 +379,28 @@ final class Demands {
     void abandon() {
         if (!abandoned) {
             abandoned = true;
-            sent.values().stream()
-                    .filter(demand -> demand.lease() != null)
-                    .forEach(demand -> doubtfulQueues.add(demand.queue()));
+            doubtfulQueues.addAll(leasedQueues(sent.values()));
         }
+    }
+
+    private static List<String> leasedQueues(Collection<Demand> demands) {
+        return demands.stream().filter(demand -> demand.lease() != null).map(Demand::queue).toList();
     }
 
     boolean isAbandoned() {
         return abandoned;
     }
 
-    /** Returns null if nothing can have been leased. Call it when no poll is in flight. */
+    /**
+     * Returns null if nothing can have been leased. Call it when no poll is in flight.
+     *
+     * @param proxied whether a proxy may have repeated a poll. A demand that has ended on one node may then have leased on another
+     */
     @Nullable
-    RevokePolls revocation() {
+    RevokePolls revocation(boolean proxied) {
+        if (proxied) {
+            doubtfulQueues.addAll(statedQueues);
+        }
         List<PollId> revoked =
                 Stream.concat(inDoubt.stream(), misdirected.stream()).toList();
         return revoked.isEmpty() || doubtfulQueues.isEmpty()

@@ -114,6 +114,19 @@ class DemandPollsTest extends ScriptedClientFixture {
         assertFails(leased, OverloadedException.class);
     }
 
+    /** The proxy may have repeated the first poll, whose other copy has leased on another node. */
+    @Test
+    void unansweredPollBehindAProxyIsRevokedEvenIfItsDemandHasEnded() throws Exception {
+        first.proxied = true;
+        var leased = awaitLease();
+        var stated = first.next(AwaitDemand.class);
+        client.endWaits();
+        first.next(AwaitDemand.class).report(FIRST_ENDED, List.of());
+
+        assertThat(leased.get()).isEqualTo(NOTHING);
+        assertThat(first.next(RevokePolls.class).request.polls()).contains(stated.request.poll());
+    }
+
     @Test
     void cancelledDemandHandsOverWhatItLeased() throws Exception {
         var leased = awaitLease();

@@ -234,7 +234,7 @@ final class DemandSimulation implements AutoCloseable {
                 revocations++;
                 inFlight.forEach(aborted -> demands.onFailure(aborted, true));
                 inFlight.clear();
-                ClientRequest revocation = demands.revocation();
+                ClientRequest revocation = demands.revocation(true);
                 if (revocation == null) {
                     restart();
                 } else {

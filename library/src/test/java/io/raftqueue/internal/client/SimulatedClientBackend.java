@@ -145,7 +145,7 @@ final class SimulatedClientBackend implements ClientBackend {
                 }
             }
             polls.clear();
-            ClientRequest revocation = demands.revocation();
+            ClientRequest revocation = demands.revocation(true);
             if (revocation == null) {
                 restart();
             } else {
