@@ -41,7 +41,7 @@ class HarmlessSamplingTest {
     @ParameterizedTest
     @CsvSource({"the payload,true", "the progress,true", "the payload,false"})
     void theSamplerMeetsDamage(String damaged, boolean sealed) throws Exception {
-        try (MemberNode node = start()) {
+        try (MemberNode node = startNew()) {
             orders(node).send("the payload");
             orders(node).lease().nack(Duration.ofHours(1), "the error");
             orders(node).send("a job");
@@ -73,7 +73,7 @@ class HarmlessSamplingTest {
 
     @Test
     void theCountOfDeadLettersMeetsDamage() throws Exception {
-        try (MemberNode node = start()) {
+        try (MemberNode node = startNew()) {
             node.queue("parked", PayloadCodec.string()).send("the payload");
             orders(node).changeSettings(Map.of("deadLetterQueue", "parked"));
             fill(node, true);
@@ -90,7 +90,7 @@ class HarmlessSamplingTest {
     @ParameterizedTest
     @CsvSource({"false, +failed", "true, +damaged-files +failed"})
     void aNodeThatStopsOnDamageAnnouncesNoRepairAndNoEnd(boolean foundBefore, String expected) throws Exception {
-        try (MemberNode node = start()) {
+        try (MemberNode node = startNew()) {
             orders(node).send("the payload");
             fill(node, true);
         }
@@ -128,18 +128,28 @@ class HarmlessSamplingTest {
         return (MemberNode) node;
     }
 
+    /**
+     * After a start, compaction reads the first quarter of each segment into the read cache. A body that it has cached would be
+     * served intact after the test has damaged it, so other messages come first.
+     */
+    private MemberNode startNew() throws InterruptedException {
+        MemberNode node = start();
+        sendOthers(node, 2);
+        return node;
+    }
+
+    private static void sendOthers(RaftNode node, int batches) {
+        for (int i = 0; i < batches; i++) {
+            node.queue("other", PayloadCodec.string()).sendAll(Collections.nCopies(20, "x".repeat(100_000)));
+        }
+    }
+
     private static RaftQueue<String> orders(RaftNode node) {
         return node.queue("orders", PayloadCodec.string());
     }
 
-    /**
-     * A start scans a sealed segment whose summary was not ready for the snapshot, and caches the last 32 MiB that it has
-     * scanned. More than that must follow, or the damaged body could be served from memory.
-     */
     private static void fill(RaftNode node, boolean sealSegment) {
-        for (int i = 0; i < (sealSegment ? 18 : 7); i++) {
-            node.queue("other", PayloadCodec.string()).sendAll(Collections.nCopies(20, "x".repeat(100_000)));
-        }
+        sendOthers(node, sealSegment ? 7 : 5);
         node.snapshot().join();
     }
 
