@@ -384,7 +384,10 @@ final class Demands {
     }
 
     private static List<String> leasedQueues(Collection<Demand> demands) {
-        return demands.stream().filter(demand -> demand.lease() != null).map(Demand::queue).toList();
+        return demands.stream()
+                .filter(demand -> demand.lease() != null)
+                .map(Demand::queue)
+                .toList();
     }
 
     boolean isAbandoned() {
