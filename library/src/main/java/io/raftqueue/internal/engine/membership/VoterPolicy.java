@@ -147,7 +147,7 @@ final class VoterPolicy {
         String count = "the cluster had " + voters.size() + (voters.size() == 1 ? " voter" : " voters") + " instead of "
                 + target;
         if (voters.size() < target) {
-            return promote(any -> true, count);
+            return promote(any -> true, count).or(this::swap); // the listed majority may forbid another voter
         }
         if (voters.size() > target) {
             return demoteLost()
@@ -155,6 +155,10 @@ final class VoterPolicy {
                     .or(() -> demote(voter -> voter.yields() && !voter.isLive(), count))
                     .or(() -> demote(Node::yields, count));
         }
+        return swap();
+    }
+
+    private Optional<Step> swap() {
         // A lost voter goes first: a fourth voter would raise the majority to three, all of which must then stay up.
         return candidates.isEmpty()
                 ? Optional.empty()

@@ -102,11 +102,30 @@ class VoterPolicyTest {
             A B U c:silent                | nothing
             """)
     void choosesTheNextStepForThreeVoters(String members, String expected) {
+        assertNextStep(3, members, expected);
+    }
+
+    /** A second unlisted voter would cost the listed ones their majority, so the cluster cannot grow. It can still swap. */
+    @ParameterizedTest(name = "{0}: {1}")
+    @CsvSource(delimiter = '|', textBlock = """
+            A B U v              | nothing
+            A B U:3s             | nothing
+            A B U:3s v           | DEMOTE u: it has not responded for 3 s
+            A B u:3s v           | PROMOTE v: the cluster had 2 voters instead of 5
+            A B U:closing v      | DEMOTE u: it is closing
+            A B:silent U v       | nothing
+            A B U:3s c           | PROMOTE c: the cluster had 3 voters instead of 5
+            """)
+    void choosesTheNextStepWithTooFewOfFiveVoters(String members, String expected) {
+        assertNextStep(5, members, expected);
+    }
+
+    private static void assertNextStep(int target, String members, String expected) {
         List<Node> nodes = Arrays.stream(members.split(" "))
                 .map(text -> node(text, members.startsWith(text)))
                 .toList();
 
-        assertThat(VoterPolicy.next(3, nodes)
+        assertThat(VoterPolicy.next(target, nodes)
                         .map(step -> step.action() + " " + step.id() + ": " + step.reason())
                         .orElse("nothing"))
                 .isEqualTo(expected);
