@@ -190,10 +190,15 @@ final class MemberLedger {
 
     /**
      * Whether a swap is between its two commits, and replaces a closing voter that has gone unnoticed. Its successor was promoted
-     * first, and is ready as a voter.
+     * first, and is ready as a voter. That promotion takes effect when it is appended.
      */
     boolean isSwappingVoterThatHasJustClosed() {
-        List<Member> voters = nodes.committed.configuration.voters();
+        return hasExtraVoterThatHasJustClosed(nodes.committed.configuration)
+                || pending().stream().anyMatch(this::hasExtraVoterThatHasJustClosed);
+    }
+
+    private boolean hasExtraVoterThatHasJustClosed(Configuration configuration) {
+        List<Member> voters = configuration.voters();
         return voters.size() > plan.voters()
                 && nodes.members.stream()
                         .filter(m -> m.retired && m.hasAnnouncedShutdown && nodes.now - m.retiredAt < NOTICE_NANOS)
