@@ -134,6 +134,14 @@ class HealthMonitorTest {
         return delivery;
     }
 
+    private List<Delivery<String>> leaseForAnHour(RaftQueue<String> queue, int count) throws InterruptedException {
+        List<Delivery<String>> leases = new ArrayList<>();
+        while (leases.size() < count) {
+            leases.add(leaseForAnHour(queue));
+        }
+        return leases;
+    }
+
     private void reportProgress(RaftQueue<String> queue, Delivery<String> job, int steps) {
         for (byte step = 0; step < steps; step++) {
             var progress = new EncodedMessage(0, new byte[] {step}, "text/plain", Map.of(), Instant.EPOCH, null);
@@ -180,10 +188,7 @@ class HealthMonitorTest {
     void theProgressOfAnEarlierDeliveryIsNoAdvance() throws InterruptedException {
         RaftQueue<String> jobs = queue("jobs");
         jobs.sendAll(Collections.nCopies(17, "job"));
-        List<Delivery<String>> prefetched = new ArrayList<>();
-        while (prefetched.size() < 17) {
-            prefetched.add(leaseForAnHour(jobs));
-        }
+        List<Delivery<String>> prefetched = leaseForAnHour(jobs, 17);
         reportProgress(jobs, prefetched.get(16), 1);
         prefetched.get(16).release();
         leaseForAnHour(jobs);
@@ -196,10 +201,7 @@ class HealthMonitorTest {
     /** Leases the next 16 messages for another consumer, and the given number before them only afterwards. */
     private List<Delivery<String>> leaseRetriesAfterSixteen(RaftQueue<String> jobs, int retries)
             throws InterruptedException {
-        List<Delivery<String>> leases = new ArrayList<>();
-        while (leases.size() < retries + 16) {
-            leases.add(leaseForAnHour(node.withConsumer(jobs, "other")));
-        }
+        List<Delivery<String>> leases = leaseForAnHour(node.withConsumer(jobs, "other"), retries + 16);
         leases.subList(0, retries).forEach(Delivery::release);
         run(10);
         for (int i = 0; i < retries; i++) {
@@ -237,10 +239,7 @@ class HealthMonitorTest {
     void retriesThatArePrefetchedAtOnceDoNotHang() throws InterruptedException {
         RaftQueue<String> jobs = queue("jobs");
         jobs.sendAll(Collections.nCopies(17, "job"));
-        List<Delivery<String>> retries = new ArrayList<>();
-        while (retries.size() < 16) {
-            retries.add(leaseForAnHour(node.withConsumer(jobs, "other")));
-        }
+        List<Delivery<String>> retries = leaseForAnHour(node.withConsumer(jobs, "other"), 16);
         Delivery<String> running = leaseForAnHour(jobs);
         for (Delivery<String> retry : retries) {
             retry.release();
@@ -388,10 +387,7 @@ class HealthMonitorTest {
     void aQuickWorkerDoesNotMakeThePrefetchOfAnotherLookHung() throws InterruptedException {
         RaftQueue<String> jobs = queue("jobs");
         jobs.sendAll(Collections.nCopies(30, "job"));
-        List<Delivery<String>> prefetched = new ArrayList<>();
-        while (prefetched.size() < 15) {
-            prefetched.add(leaseForAnHour(jobs));
-        }
+        List<Delivery<String>> prefetched = leaseForAnHour(jobs, 15);
         for (Delivery<String> job : prefetched) {
             Delivery<String> other = leaseForAnHour(jobs);
             run(8);
