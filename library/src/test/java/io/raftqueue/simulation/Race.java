@@ -8,7 +8,7 @@ import java.lang.annotation.Target;
 /**
  * Marks a scenario that {@code .ci/races} runs under many schedules of its threads. It is a method of a class whose name
  * ends in {@code Races}, and may take a {@link java.util.SplittableRandom} for its own choices. Each schedule gets a new
- * instance, and fails if any thread throws, or if a thread never ends.
+ * instance, and fails if any thread throws or logs an error, or if a thread never ends.
  */
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.METHOD)
