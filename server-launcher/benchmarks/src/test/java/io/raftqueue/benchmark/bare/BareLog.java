@@ -11,7 +11,8 @@ import java.util.List;
 final class BareLog {
     private static final int MAX_BODY_BYTES = 2 << 10;
     private static final int FILE_BYTES = 64 << 20;
-    private static final int PREALLOCATION_STEP = 1 << 20;
+    /** As in RaftQueue's segments: Linux caches a file in chunks of this size, and each fsync walks a whole chunk. */
+    private static final int PREALLOCATION_STEP = 32 << 10;
 
     interface Listener {
         /** @param count of all bodies so far */
