@@ -7,6 +7,7 @@ package io.raftqueue.internal.engine.replica;
 enum Excuse {
     MAJORITY_LOST("library/docs/guarantees.md", "The cluster is available while a majority of its voters is up"),
     PENDING_CHANGE("library/docs/design-membership.md", "A voter that failed a moment ago still looks live."),
+    UNFINISHED_SWAP("library/docs/design-membership.md", "Readiness does not cover one case"),
     LAST_COPY(
             "server-launcher/docs/disaster-recovery.md",
             "It is a single node, or every member has lost the same messages"),

@@ -122,12 +122,12 @@ final class FullDiskDrain {
 
     /** Only small entries may use the reserve. */
     boolean lacksSpaceForEntry(SimulatedMember m) {
-        long next = oracle.members.nextEntryBytes(m);
+        long bytes =
+                Math.max(oracle.members.uncommittedBytes(), hadLessSpace(m) ? oracle.members.nextEntryBytes(m) : 0);
         // Only the log knows the room in its segments. Its answer can narrow the excuse, but not widen it.
-        boolean isBlocked = next > 0 && hadLessSpace(m) && !m.core.log.hasSpaceFor(next);
-        long bytes = Math.max(oracle.members.uncommittedBytes(), isBlocked ? next : 0);
         return bytes > plan.marginBytes()
-                && m.disk.usableBytes() < bytes + 2 * plan.reserveBytes() + plan.segmentBytes();
+                && m.disk.usableBytes() < bytes + 2 * plan.reserveBytes() + plan.segmentBytes()
+                && !(m.up && m.core.log.hasSpaceFor(bytes));
     }
 
     private boolean lacksSpaceForSnapshot(SimulatedMember m) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -41,8 +42,25 @@ class FullDiskDrainTest {
         assertThat(next).isGreaterThan(100_000);
         assertThat(follower.core.log.hasSpaceFor(next)).isTrue();
 
+        assertThat(isExcused()).isFalse();
+    }
+
+    @Test
+    void aFollowerWithSpaceForTheUncommittedEntriesIsNotExcused() {
+        start();
+        follower.disk.fillAllBut(1600 << 10);
+        scenario.network = (to, message) -> !message.isBulk();
+        var unused = scenario.send(scenario.leader(), 100_000, 10);
+        scenario.step();
+        long uncommitted = oracle.members.uncommittedBytes();
+        assertThat(uncommitted).isGreaterThan(100_000);
+        assertThat(follower.core.log.hasSpaceFor(uncommitted)).isTrue();
+
+        assertThat(isExcused()).isFalse();
+    }
+
+    private boolean isExcused() {
         nodes.oracle = oracle;
-        assertThat(new FullDiskDrain(nodes, new NodeTraffic(nodes)).lacksSpaceForEntry(follower))
-                .isFalse();
+        return new FullDiskDrain(nodes, new NodeTraffic(nodes)).lacksSpaceForEntry(follower);
     }
 }

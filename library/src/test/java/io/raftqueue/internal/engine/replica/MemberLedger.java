@@ -15,6 +15,8 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * Knows from the injected faults which members can work, and from the delivered messages what a leader could know about them
@@ -189,21 +191,25 @@ final class MemberLedger {
     }
 
     /**
-     * Whether a swap is between its two commits, and replaces a closing voter that has gone unnoticed. Its successor was promoted
-     * first, and is ready as a voter. That promotion takes effect when it is appended.
+     * Whether a swap is between its two commits, and these members lack its majority only because the closing voter has gone
+     * unnoticed. Its successor was promoted first, which takes effect when it is appended.
      */
-    boolean isSwappingVoterThatHasJustClosed() {
-        return hasExtraVoterThatHasJustClosed(nodes.committed.configuration)
-                || pending().stream().anyMatch(this::hasExtraVoterThatHasJustClosed);
+    boolean needsVoterThatHasJustClosed(Predicate<SimulatedMember> stays) {
+        return Stream.concat(Stream.of(nodes.committed.configuration), pending().stream())
+                .filter(change -> change.voters().size() > plan.voters())
+                .anyMatch(change -> {
+                    long staying =
+                            owners(change.voters()).stream().filter(stays).count();
+                    long closed =
+                            change.voters().stream().filter(this::hasJustClosed).count();
+                    return staying < change.majority() && staying + closed >= change.majority();
+                });
     }
 
-    private boolean hasExtraVoterThatHasJustClosed(Configuration configuration) {
-        List<Member> voters = configuration.voters();
-        return voters.size() > plan.voters()
-                && nodes.members.stream()
-                        .filter(m -> m.retired && m.hasAnnouncedShutdown && nodes.now - m.retiredAt < NOTICE_NANOS)
-                        .anyMatch(m ->
-                                voters.stream().anyMatch(voter -> voter.id().equals(m.name)));
+    private boolean hasJustClosed(Member voter) {
+        return nodes.members.stream()
+                .filter(m -> m.retired && m.hasAnnouncedShutdown && nodes.now - m.retiredAt < NOTICE_NANOS)
+                .anyMatch(m -> m.name.equals(voter.id()));
     }
 
     /** Whether the member runs, is not closing, and has a fast disk with room. */

@@ -102,6 +102,8 @@ final class QuietPeriod {
             oracle.excuse(Excuse.PENDING_CHANGE);
         } else if (besideRepair && !oracle.budget.hasCopies(m -> reaches(m, working))) {
             oracle.excuse(oracle.budget.hasCopies(m -> true) ? Excuse.COPIES_UNREACHABLE : Excuse.LAST_COPY);
+        } else if (nodes.members.stream().anyMatch(m -> m.leads() && cannotRepairForFollower(m, working))) {
+            oracle.excuse(Excuse.COPIES_UNREACHABLE);
         } else if (oracle.custody.leaderNeedsUnappliedCopy(
                 nodes.members.stream().filter(m -> reaches(m, working)).toList())) {
             oracle.excuse(Excuse.COPY_NOT_APPLIED);
@@ -113,6 +115,14 @@ final class QuietPeriod {
             nodes.reportViolation(NodeSchedule.STUCK + what + ", although "
                     + working.stream().map(m -> m.name).toList() + " work: " + nodes.describeMembers());
         }
+    }
+
+    /** Whether a working voter lags behind a damaged leader, which is cut off from the clean copies that its snapshot needs. */
+    private boolean cannotRepairForFollower(SimulatedMember leader, List<SimulatedMember> working) {
+        return !leader.paused
+                && oracle.custody.view(leader).hasDamage()
+                && working.stream().anyMatch(m -> ledger.areConnected(leader, m) && !oracle.custody.isCaughtUp(m))
+                && !oracle.budget.hasCopies(m -> m == leader || reaches(m, List.of(leader)));
     }
 
     /** Whether these members could commit the leader's entries without its disk. */

@@ -93,8 +93,8 @@ final class Rollouts {
     private boolean retire(List<SimulatedMember> old, boolean healthy) {
         Predicate<SimulatedMember> stays = m -> !old.contains(m);
         if (healthy && !oracle.members.hasLostListedMajority() && !oracle.budget.canElect(stays)) {
-            if (oracle.members.isSwappingVoterThatHasJustClosed()) {
-                oracle.excuse(Excuse.PENDING_CHANGE);
+            if (oracle.members.needsVoterThatHasJustClosed(stays)) {
+                oracle.excuse(Excuse.UNFINISHED_SWAP);
             } else {
                 nodes.reportViolation("voters: the majority has left with "
                         + old.stream().map(m -> m.name).toList() + ", although their successors were ready");
