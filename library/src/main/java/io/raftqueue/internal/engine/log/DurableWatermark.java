@@ -7,7 +7,7 @@ import java.nio.ByteBuffer;
 
 /**
  * The file {@value #NAME}, which holds two watermarks: the durable index and the highest known commit index. It is
- * written after each fsync of the log but is not fsynced itself, so it adds no latency. It survives a process crash and
+ * written after each fsync of the log but is not fsynced with it, so it adds no latency. It survives a process crash and
  * may be stale after a power loss. Recovery treats an invalid record at or below the durable index as corruption rather
  * than a torn write. A follower knows that only a restored leader can conflict with entries up to the commit index.
  *
@@ -108,7 +108,7 @@ final class DurableWatermark implements AutoCloseable {
         return Math.min(committed, index) > storedCommitted;
     }
 
-    /** Fsyncs the watermarks unless the disk is full. Called on graceful shutdown. */
+    /** Fsyncs the watermarks unless the disk is full. */
     void force() throws IOException {
         file.tryForce();
     }

@@ -348,11 +348,14 @@ final class LogWriter {
             long offset = offsetOf(index);
             try {
                 parts.reserve.useFor(() -> parts.state.beginTruncation(index));
+                // The deleted records prove that the earlier ones were durable, so the watermark must take over first.
+                long remaining = Math.min(durable, index - 1);
+                parts.watermark.write(parts.state.generation(), remaining);
+                parts.watermark.force();
                 truncateFiles(index, offset);
                 parts.reserve.useFor(parts.state::endTruncation);
                 written = index - 1;
-                durable = Math.min(durable, index - 1);
-                parts.watermark.write(parts.state.generation(), durable);
+                durable = remaining;
                 unforced.clear(parts.segments.active());
             } catch (RuntimeException | Error e) {
                 parts.gate.abort(e); // or closing would store the old durable index under the new generation

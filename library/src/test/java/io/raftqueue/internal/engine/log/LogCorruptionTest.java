@@ -141,11 +141,33 @@ class LogCorruptionTest {
         assertCorruptFifthEntryIsDetected(disk);
     }
 
+    /** The truncated entries are the proof that the earlier ones were durable. */
+    @Test
+    void corruptionIsDetectedAfterAPowerCutAtAnyStepOfATruncation() {
+        boolean interrupted = true;
+        for (int step = 1; interrupted; step++) {
+            SimulatedDisk disk = new SimulatedDisk();
+            LogFixture f = LogFixture.open(disk);
+            f.log.append(LogFixture.entries(1, 5, 1, 100));
+            f.log.sync();
+            f.log.append(LogFixture.entries(6, 7, 1, 100));
+            f.log.sync();
+            disk.faultIn(step, SimulatedDisk.Fault.POWER_CUT);
+            LogFixture.runUntilPowerCut(disk.operations() + step, () -> f.log.truncateFrom(6));
+            interrupted = disk.isOff();
+
+            assertCorrupt(withCorruptFifthEntry(disk.crash(i -> false)), "entry 5 is broken");
+        }
+    }
+
     private static void assertCorruptFifthEntryIsDetected(SimulatedDisk killed) {
-        SimulatedDisk corrupted = killed.killed();
+        assertCorrupt(withCorruptFifthEntry(killed.killed()), "entries up to 5 were on disk");
+    }
+
+    private static SimulatedDisk withCorruptFifthEntry(SimulatedDisk disk) {
         int record = RecordFormat.HEADER_BYTES + 100;
-        corrupted.flip(SegmentHeader.fileName(1), SegmentHeader.BYTES + 5 * record - 1, 1);
-        assertCorrupt(corrupted, "entries up to 5 were on disk");
+        disk.flip(SegmentHeader.fileName(1), SegmentHeader.BYTES + 5 * record - 1, 1);
+        return disk;
     }
 
     @Test
