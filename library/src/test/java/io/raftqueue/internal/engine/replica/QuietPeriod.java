@@ -117,11 +117,18 @@ final class QuietPeriod {
         }
     }
 
-    /** Whether a working voter lags behind a damaged leader, which is cut off from the clean copies that its snapshot needs. */
+    /** Whether a damaged leader can commit only after it has sent its snapshot, and is cut off from the copies that this needs. */
     private boolean cannotRepairForFollower(SimulatedMember leader, List<SimulatedMember> working) {
+        List<SimulatedMember> followers = working.stream()
+                .filter(m -> m != leader && ledger.areConnected(leader, m))
+                .toList();
+        long withoutSnapshot = followers.stream()
+                .filter(m -> m.core.log.lastIndex() >= leader.core.log.snapshotIndex())
+                .count();
         return !leader.paused
                 && oracle.custody.view(leader).hasDamage()
-                && working.stream().anyMatch(m -> ledger.areConnected(leader, m) && !oracle.custody.isCaughtUp(m))
+                && withoutSnapshot < followers.size()
+                && withoutSnapshot + 1 < nodes.committed.configuration.majority()
                 && !oracle.budget.hasCopies(m -> m == leader || reaches(m, List.of(leader)));
     }
 
