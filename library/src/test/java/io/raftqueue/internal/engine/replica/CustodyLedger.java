@@ -9,6 +9,7 @@ import java.util.BitSet;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
@@ -346,7 +347,9 @@ final class CustodyLedger {
      * Whether a damaged leader that has not committed yet may need what no repair can fetch: an entry that it has not applied,
      * a body that such an entry removes or moves, or a body whose suppliers have forgotten in a restart that it is committed.
      */
-    boolean leaderNeedsUnappliedCopy(Collection<SimulatedMember> suppliers) {
+    boolean leaderNeedsUnappliedCopy(Collection<SimulatedMember> members) {
+        List<SimulatedMember> suppliers =
+                members.stream().filter(m -> !m.retired).toList();
         for (SimulatedMember m : nodes.members) {
             if (m.leads() && m != nodes.servingLeader() && view(m).hasDamage()) {
                 BitSet lacking = (BitSet) live.markers().clone();
