@@ -65,7 +65,7 @@ final class IdleClusterCheck {
             changes += members.stream()
                     .filter(m -> m.core.log.damage().status().exists()
                             || m.core.log.damage().isSnapshotDamaged()
-                            || m.core.transfers.isActive())
+                            || isTransferring(m))
                     .count();
             require(
                     "all members",
@@ -103,6 +103,11 @@ final class IdleClusterCheck {
             require(m.name, f.index(), maxIndexBytes(m), "bytes of memory for its log's index");
             require(m.name, f.calls(), 0, "open calls and unread takes");
         }
+    }
+
+    /** A mere request does not count: one for a member that is down recurs, and each is refused in the next batch. */
+    private static boolean isTransferring(SimulatedMember m) {
+        return m.core.transfers.isActive() && (m.core.transfers.sending() > 0 || DiskView.isReceivingSnapshot(m.disk));
     }
 
     /** A crash leaves the segments of the entries that were not written yet. The log keeps them for later entries. */
