@@ -7,6 +7,7 @@ package io.raftqueue.internal.engine.replica;
 enum Excuse {
     MAJORITY_LOST("library/docs/guarantees.md", "The cluster is available while a majority of its voters is up"),
     PENDING_CHANGE("library/docs/design-membership.md", "A voter that failed a moment ago still looks live."),
+    OVERTAKEN_PROMOTION("library/docs/design-membership.md", "The learner has the newest log, but never campaigns"),
     UNFINISHED_SWAP("library/docs/design-membership.md", "Readiness does not cover one case"),
     LAST_COPY(
             "server-launcher/docs/disaster-recovery.md",

@@ -190,6 +190,33 @@ final class MemberLedger {
         return false;
     }
 
+    /** Whether no voter can be elected, only because a learner has a newer log than the voter that holds its uncommitted promotion. */
+    boolean isBlockedByOvertakenPromotion() {
+        List<SimulatedMember> candidates =
+                instances().stream().filter(m -> works(m) && !isLearner(m)).toList();
+        return candidates.stream().noneMatch(m -> couldWin(m, voter -> !hasNewerLog(voter, m)))
+                && candidates.stream()
+                        .filter(m -> m.core.consensus.configurationIndex() > nodes.committed.configurationIndex)
+                        .anyMatch(m -> couldWin(m, voter -> !hasNewerLog(voter, m) || isLearner(voter)));
+    }
+
+    private boolean couldWin(SimulatedMember candidate, Predicate<SimulatedMember> grants) {
+        Configuration own = candidate.core.consensus.configuration();
+        long votes = owners(own.voters()).stream()
+                .filter(voter -> runs(voter) && areConnected(candidate, voter) && grants.test(voter))
+                .count();
+        return votes >= own.majority();
+    }
+
+    private static boolean isLearner(SimulatedMember m) {
+        return m.core.consensus.role() == RaftRole.LEARNER;
+    }
+
+    private static boolean hasNewerLog(SimulatedMember a, SimulatedMember b) {
+        long byTerm = a.core.log.termAt(a.core.log.lastIndex()) - b.core.log.termAt(b.core.log.lastIndex());
+        return byTerm > 0 || (byTerm == 0 && a.core.log.lastIndex() > b.core.log.lastIndex());
+    }
+
     /**
      * Whether a swap is between its two commits, and these members lack its majority only because the closing voter has gone
      * unnoticed. Its successor was promoted first, which takes effect when it is appended.

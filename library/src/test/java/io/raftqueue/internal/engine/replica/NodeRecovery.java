@@ -160,6 +160,8 @@ final class NodeRecovery {
             oracle.excuse(Excuse.MAJORITY_LOST);
         } else if (oracle.members.isBlockedByUnforeseeableFailure()) {
             oracle.excuse(Excuse.PENDING_CHANGE);
+        } else if (oracle.members.isBlockedByOvertakenPromotion()) {
+            oracle.excuse(Excuse.OVERTAKEN_PROMOTION);
         } else if (!oracle.budget.hasMajority(oracle.budget::canStart) && oracle.budget.hasMajority(m -> true)) {
             oracle.excuse(Excuse.DAMAGE_WITHOUT_A_LEADER);
         } else if (oracle.budget.hasLostLastCopy()) {

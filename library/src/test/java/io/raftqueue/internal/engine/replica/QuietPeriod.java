@@ -100,6 +100,8 @@ final class QuietPeriod {
     private void fail(String what, List<SimulatedMember> working) {
         if (ledger.isBlockedByUnforeseeableFailure()) {
             oracle.excuse(Excuse.PENDING_CHANGE);
+        } else if (ledger.isBlockedByOvertakenPromotion()) {
+            oracle.excuse(Excuse.OVERTAKEN_PROMOTION);
         } else if (besideRepair && !oracle.budget.hasCopies(m -> reaches(m, working))) {
             oracle.excuse(oracle.budget.hasCopies(m -> true) ? Excuse.COPIES_UNREACHABLE : Excuse.LAST_COPY);
         } else if (nodes.members.stream().anyMatch(m -> m.leads() && cannotRepairForFollower(m, working))) {
