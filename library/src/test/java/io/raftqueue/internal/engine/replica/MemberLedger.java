@@ -1,6 +1,7 @@
 package io.raftqueue.internal.engine.replica;
 
 import io.raftqueue.internal.engine.consensus.Configuration;
+import io.raftqueue.internal.engine.consensus.InternalEntryCodec;
 import io.raftqueue.internal.engine.consensus.Member;
 import io.raftqueue.internal.engine.consensus.RaftMessage.AppendRequest;
 import io.raftqueue.internal.engine.consensus.RaftMessage.AppendResponse;
@@ -193,11 +194,11 @@ final class MemberLedger {
     /** Whether no voter can be elected, only because a learner has a newer log than the voter that holds its uncommitted promotion. */
     boolean isBlockedByOvertakenPromotion() {
         List<SimulatedMember> candidates =
-                instances().stream().filter(m -> works(m) && !isLearner(m)).toList();
+                instances().stream().filter(MemberLedger::campaigns).toList();
         return candidates.stream().noneMatch(m -> couldWin(m, voter -> !hasNewerLog(voter, m)))
                 && candidates.stream()
                         .filter(m -> m.core.consensus.configurationIndex() > nodes.committed.configurationIndex)
-                        .anyMatch(m -> couldWin(m, voter -> !hasNewerLog(voter, m) || isLearner(voter)));
+                        .anyMatch(m -> couldWin(m, voter -> !hasNewerLog(voter, m) || hasOvertaken(voter, m)));
     }
 
     private boolean couldWin(SimulatedMember candidate, Predicate<SimulatedMember> grants) {
@@ -208,12 +209,28 @@ final class MemberLedger {
         return votes >= own.majority();
     }
 
-    private static boolean isLearner(SimulatedMember m) {
-        return m.core.consensus.role() == RaftRole.LEARNER;
+    /** The logs decide, and not the roles, so that a voter that wrongly acts as a learner is not excused. */
+    private static boolean campaigns(SimulatedMember m) {
+        return runs(m) && isVoterInOwnLog(m) && m.core.log.hasSpaceFor(InternalEntryCodec.noOp().length);
+    }
+
+    private boolean hasOvertaken(SimulatedMember learner, SimulatedMember candidate) {
+        return !isVoterInOwnLog(learner)
+                && !nodes.committed.configuration.isVoter(learner.incarnation())
+                && lastTerm(learner) > lastTerm(candidate);
+    }
+
+    private static boolean isVoterInOwnLog(SimulatedMember m) {
+        Configuration own = m.core.consensus.configuration();
+        return own != null && own.isVoter(m.incarnation());
+    }
+
+    private static long lastTerm(SimulatedMember m) {
+        return m.core.log.termAt(m.core.log.lastIndex());
     }
 
     private static boolean hasNewerLog(SimulatedMember a, SimulatedMember b) {
-        long byTerm = a.core.log.termAt(a.core.log.lastIndex()) - b.core.log.termAt(b.core.log.lastIndex());
+        long byTerm = lastTerm(a) - lastTerm(b);
         return byTerm > 0 || (byTerm == 0 && a.core.log.lastIndex() > b.core.log.lastIndex());
     }
 
