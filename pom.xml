@@ -40,6 +40,7 @@
     <!-- The project's URL: the only place to change before publishing. -->
     <project.home>https://github.com/raftqueue/raftqueue</project.home>
 
+    <!-- The project is developed on JDK 25. Applications on Java 17 embed the library, and must be able to upgrade it. -->
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.reporting.outputEncoding>UTF-8</project.reporting.outputEncoding>
@@ -81,40 +82,41 @@
     <!-- Version and commit, as -V and the metrics report them. -->
     <release.name>${project.version}+${buildNumber}</release.name>
 
-    <jgroups-raft.version>1.1.4.Final</jgroups-raft.version>
-    <!-- -Djgroups.version=5.5.7 works too; .ci/run tries it. It cannot be the default: its TCP rejects 5.4, which
+    <jgroups-raft.version>1.1.6.Final</jgroups-raft.version>
+    <!-- -Djgroups.version=5.5.9 works too; .ci/run tries it. It cannot be the default: its TCP rejects 5.4, which
          would prevent the rolling upgrade of clusters with their own stack. -->
     <jgroups.version>5.4.13</jgroups.version>
     <jackson.version>2.23.1</jackson.version>
     <jackson-annotations.version>2.23</jackson-annotations.version>
-    <jackson3.version>3.1.8</jackson3.version>
+    <!-- The minor version of Spring Boot 4, in which the starter runs. -->
+    <jackson3.version>3.1.10</jackson3.version>
     <slf4j.version>2.0.20</slf4j.version>
     <undertow.version>2.4.4.Final</undertow.version>
-    <h2.version>2.4.240</h2.version>
+    <h2.version>2.6.260</h2.version>
     <jspecify.version>1.0.1</jspecify.version>
     <picocli.version>4.7.7</picocli.version>
     <logback.version>1.6.10</logback.version>
     <junit.version>6.1.3</junit.version>
     <assertj.version>3.27.7</assertj.version>
-    <awaitility.version>4.3.0</awaitility.version>
-    <opentelemetry.version>1.66.0</opentelemetry.version>
-    <archunit.version>1.5.0</archunit.version>
-    <guava.version>33.5.0-jre</guava.version>
+    <awaitility.version>4.4.1</awaitility.version>
+    <opentelemetry.version>1.69.1</opentelemetry.version>
+    <archunit.version>1.5.1</archunit.version>
+    <guava.version>33.8.0-jre</guava.version>
     <jazzer.version>0.30.0</jazzer.version>
-    <snakeyaml.version>2.6</snakeyaml.version>
-    <aws-sdk.version>2.59.7</aws-sdk.version>
-    <playwright.version>1.64.0</playwright.version>
-    <amqp-client.version>5.38.0</amqp-client.version>
-    <jnats.version>2.21.4</jnats.version>
-    <artemis.version>2.57.0</artemis.version>
-    <db-scheduler.version>16.7.1</db-scheduler.version>
+    <snakeyaml.version>2.7</snakeyaml.version>
+    <aws-sdk.version>2.61.10</aws-sdk.version>
+    <playwright.version>1.66.1</playwright.version>
+    <amqp-client.version>5.39.0</amqp-client.version>
+    <jnats.version>2.27.0</jnats.version>
+    <artemis.version>2.58.0</artemis.version>
+    <db-scheduler.version>16.12.0</db-scheduler.version>
     <hikari.version>7.1.0</hikari.version>
-    <postgresql.version>42.7.14</postgresql.version>
+    <postgresql.version>42.7.15</postgresql.version>
     <axe.version>4.11.3</axe.version>
 
-    <error-prone.version>2.42.0</error-prone.version>
-    <error-prone-annotations.version>2.50.0</error-prone-annotations.version>
-    <nullaway.version>0.14.3</nullaway.version>
+    <error-prone.version>2.54.0</error-prone.version>
+    <error-prone-annotations.version>2.54.0</error-prone-annotations.version>
+    <nullaway.version>0.14.4</nullaway.version>
     <pitest.version>1.30.2</pitest.version>
     <pitest-junit5.version>1.2.3</pitest-junit5.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
@@ -249,6 +251,12 @@
         <version>${jnats.version}</version>
       </dependency>
       <dependency>
+        <!-- For jnats, whose own version of it cannot be resolved everywhere. -->
+        <groupId>org.bouncycastle</groupId>
+        <artifactId>bcprov-lts8on</artifactId>
+        <version>2.73.14</version>
+      </dependency>
+      <dependency>
         <groupId>org.apache.artemis</groupId>
         <artifactId>artemis-server</artifactId>
         <version>${artemis.version}</version>
@@ -297,27 +305,27 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-install-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-deploy-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-site-plugin</artifactId>
-          <version>3.21.0</version>
+          <version>3.22.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-dependency-plugin</artifactId>
-          <version>3.9.0</version>
+          <version>3.11.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-source-plugin</artifactId>
-          <version>3.3.1</version>
+          <version>3.5.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -337,7 +345,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-jar-plugin</artifactId>
-          <version>3.5.0</version>
+          <version>3.5.1</version>
           <configuration>
             <archive>
               <manifest>
@@ -369,7 +377,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <configuration>
             <includes>
               <include>**/*Test.java</include>
@@ -393,7 +401,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-failsafe-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <configuration>
             <includes>
               <include>**/*IT.java</include>
@@ -452,7 +460,7 @@
         <plugin>
           <groupId>com.diffplug.spotless</groupId>
           <artifactId>spotless-maven-plugin</artifactId>
-          <version>3.11.0</version>
+          <version>3.12.0</version>
           <configuration>
             <java>
               <palantirJavaFormat>
@@ -469,7 +477,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-enforcer-plugin</artifactId>
-          <version>3.6.2</version>
+          <version>3.8.0</version>
         </plugin>
       </plugins>
     </pluginManagement>
@@ -478,7 +486,7 @@
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>buildnumber-maven-plugin</artifactId>
-        <version>3.3.1</version>
+        <version>3.5.0</version>
         <configuration>
           <shortRevisionLength>7</shortRevisionLength>
           <revisionOnScmFailure>unknown</revisionOnScmFailure>
@@ -508,7 +516,7 @@
                   <version>[17,)</version>
                 </requireJavaVersion>
                 <requireMavenVersion>
-                  <version>[3.8,)</version>
+                  <version>[3.10,)</version>
                 </requireMavenVersion>
                 <banDuplicatePomDependencyVersions/>
                 <requireUpperBoundDeps/>
@@ -633,7 +641,8 @@
     </profile>
 
     <profile>
-      <!-- Error Prone on all code and NullAway on the main code. They triple the compile time, so only .ci/run uses them. -->
+      <!-- Error Prone on all code and NullAway on the main code. They triple the compile time and do not run on JDK 17, so
+           only .ci/run uses them. -->
       <id>lint</id>
       <properties>
         <!-- Checks that do not fit tests:

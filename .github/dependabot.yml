@@ -8,8 +8,6 @@ updates:
       minor-and-patch:
         update-types: [minor, patch]
     ignore:
-      # Later versions need JDK 21.
-      - dependency-name: com.google.errorprone:error_prone_core
       # The starter is compiled for the oldest Spring Boot that it supports.
       - dependency-name: org.springframework*
         update-types: ['version-update:semver-major']

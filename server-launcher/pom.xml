@@ -62,7 +62,7 @@
         <!-- Lists the licenses that the POMs of the bundled libraries declare. It downloads no license. -->
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>license-maven-plugin</artifactId>
-        <version>2.7.0</version>
+        <version>2.11.1</version>
         <executions>
           <execution>
             <id>third-party</id>
@@ -150,7 +150,7 @@
         <!-- After the shade plugin, whose jar it packs. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-assembly-plugin</artifactId>
-        <version>3.7.1</version>
+        <version>3.8.0</version>
         <executions>
           <execution>
             <id>archive</id>

@@ -56,10 +56,10 @@ jobs:
       SEED: ${{ inputs.seed }}
     steps:
       # .ci/run installs everything else, with apt, micromamba and npm.
-      - name: Install Git, the JDK and Maven
+      - name: Install Git
         run: |
           apt-get update -q
-          apt-get install -q -y --no-install-recommends bzip2 ca-certificates curl git maven openjdk-17-jdk-headless
+          apt-get install -q -y --no-install-recommends bzip2 ca-certificates curl git
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v6
         with:
@@ -70,17 +70,17 @@ jobs:
           distribution: temurin
           # The last one is the default.
           java-version: |
-            25
             17
+            25
       - uses: actions/setup-node@v6
         with:
-          node-version: 22
+          node-version: 26
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
           generate-run-shell: false
       - name: Build and test
-        run: NEWEST_JAVA_HOME=$JAVA_HOME_25_X64 .ci/run "$PART"
+        run: .ci/run "$PART"
       - name: Keep logs, reports and histories
         if: always()
         uses: actions/upload-artifact@v4
@@ -106,7 +106,7 @@ jobs:
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          java-version: "17"
+          java-version: "25"
       - name: Build the jar
         run: mvn -B -ntp -DskipTests package
       - name: Run the demo

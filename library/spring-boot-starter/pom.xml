@@ -17,7 +17,7 @@
   <properties>
     <!-- Compiled against the oldest supported version. An application's own Spring Boot overrides these versions. -->
     <spring-boot.version>3.5.16</spring-boot.version>
-    <spring-boot4.version>4.2.0</spring-boot4.version>
+    <spring-boot4.version>4.2.1</spring-boot4.version>
     <spring.version>6.2.19</spring.version>
     <hibernate.version>6.6.53.Final</hibernate.version>
     <logback.version>1.5.34</logback.version>
@@ -203,7 +203,7 @@
         <dependency>
           <groupId>org.jetbrains.kotlin</groupId>
           <artifactId>kotlin-stdlib</artifactId>
-          <version>2.1.0</version>
+          <version>2.5.0</version>
           <scope>test</scope>
           <exclusions>
             <exclusion>
@@ -215,7 +215,7 @@
         <dependency>
           <groupId>org.jetbrains.kotlinx</groupId>
           <artifactId>kotlinx-coroutines-core-jvm</artifactId>
-          <version>1.7.3</version>
+          <version>1.11.0</version>
           <scope>test</scope>
           <exclusions>
             <exclusion>
@@ -227,7 +227,7 @@
         <dependency>
           <groupId>io.vavr</groupId>
           <artifactId>vavr</artifactId>
-          <version>0.10.7</version>
+          <version>1.1.0</version>
           <scope>test</scope>
           <exclusions>
             <exclusion>
@@ -322,12 +322,12 @@
       <id>boot4</id>
       <properties>
         <spring-boot.version>${spring-boot4.version}</spring-boot.version>
-        <spring.version>7.1.0</spring.version>
-        <hibernate.version>7.4.15.Final</hibernate.version>
+        <spring.version>7.1.1</spring.version>
+        <hibernate.version>7.4.18.Final</hibernate.version>
         <logback.version>1.6.10</logback.version>
-        <mariadb.version>3.5.11</mariadb.version>
+        <mariadb.version>4.0.0</mariadb.version>
         <mysql.version>26.10.0</mysql.version>
-        <micrometer-tracing.version>1.8.0</micrometer-tracing.version>
+        <micrometer-tracing.version>1.8.1</micrometer-tracing.version>
         <absent.dependencies>none:none</absent.dependencies>
       </properties>
       <dependencies>

@@ -16,7 +16,7 @@
 # "docker start node01" restarts a stopped node. To upgrade, run "docker stop node01 && docker rm node01" and repeat its
 # docker run command: the data is in the volume.
 # On several machines, give each node its own file from certs/, and all of them the same access.txt.
-FROM eclipse-temurin:21-jre
+FROM eclipse-temurin:25-jre
 
 RUN useradd --system --uid 10001 raftqueue && install -d -o raftqueue -m 0700 /data /config
 ARG JAR=target/queue.jar

@@ -3,22 +3,25 @@ package io.raftqueue.internal.engine.jgroups;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.invoke.MethodHandles;
+import java.util.Map;
 import java.util.Properties;
+import java.util.TreeSet;
 import java.util.zip.CRC32;
 import org.jgroups.protocols.raft.ELECTION;
 import org.jgroups.protocols.raft.RAFT;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
-/** Refuses other releases of jgroups-raft: the hardened subclasses depend on the internals of one. */
+/** Refuses other releases of jgroups-raft: the hardened subclasses depend on its internals. */
 public final class TestedVersion {
-    private static final String TESTED = "1.1.4.Final";
+    private static final String DECLARED = "1.1.6.Final";
     static final String METADATA = "META-INF/maven/org.jgroups/jgroups-raft/pom.properties";
 
     /** Identifies the release in a merged jar without Maven's metadata. */
     static final String RAFT_CLASS = "org/jgroups/protocols/raft/RAFT.class";
 
-    private static final long RAFT_CLASS_CRC = 0xc6d7f437L;
+    /** The tested releases, by the CRC-32 of that class. Applications may have pinned the older one. */
+    private static final Map<Long, String> TESTED = Map.of(0xc6d7f437L, "1.1.4.Final", 0x7076ad83L, DECLARED);
 
     private TestedVersion() {}
 
@@ -43,10 +46,11 @@ public final class TestedVersion {
     static void check(ClassLoader loader) throws IOException {
         checkJGroups(loader);
         String found = version(loader);
-        if (!TESTED.equals(found)) {
-            throw new IllegalStateException("RaftQueue nodes are tested only with jgroups-raft " + TESTED
+        if (found == null || !TESTED.containsValue(found)) {
+            throw new IllegalStateException("RaftQueue nodes are tested only with jgroups-raft "
+                    + String.join(" and ", new TreeSet<>(TESTED.values()))
                     + ", and the class path has " + (found == null ? "an unknown version, without " + METADATA : found)
-                    + ": depend on org.jgroups:jgroups-raft:" + TESTED);
+                    + ": depend on org.jgroups:jgroups-raft:" + DECLARED);
         }
     }
 
@@ -90,7 +94,7 @@ public final class TestedVersion {
             if (code != null) {
                 crc.update(code.readAllBytes());
             }
-            return crc.getValue() == RAFT_CLASS_CRC ? TESTED : null;
+            return TESTED.get(crc.getValue());
         }
     }
 }

@@ -122,7 +122,7 @@ class ReadmeIT {
         }
         paste(
                 "mvn -q -B -ntp -f .. -Pprebuilt -pl :shop -am compile"
-                        + " org.apache.maven.plugins:maven-dependency-plugin:3.9.0:build-classpath -Dmdep.outputFile=\"$PWD/classpath\"");
+                        + " org.apache.maven.plugins:maven-dependency-plugin:3.11.0:build-classpath -Dmdep.outputFile=\"$PWD/classpath\"");
     }
 
     /** Buildpack images allow only this much direct memory. */
