@@ -645,6 +645,8 @@
            only .ci/run uses them. -->
       <id>lint</id>
       <properties>
+        <!-- An early "return List.of()" allocates nothing, and callers only read such results. -->
+        <lint.off>-Xep:MixedMutabilityReturnType:OFF</lint.off>
         <!-- Checks that do not fit tests:
              FutureReturnValueIgnored: a test often starts a call to observe its effects, not its result.
              EnumOrdinal: simulations draw constants by index.
@@ -652,8 +654,10 @@
              AddressSelection: tests mean exactly the loopback address that they name.
              StringConcatToTextBlock: the exact line ends of a protocol are easier to see as escapes.
              ImmutableEnumChecker: tables of mutants and faults are enums that hold lambdas.
+             InlineFormatString: the template of a whole file is easier to read as a constant.
+             JUnitMethodInvoked: tests run other tests against mutants, in other conditions, or with other tags.
              NonApiType, MissingSummary: tests have neither an API nor published Javadoc. -->
-        <lint.off.in.tests>-Xep:FutureReturnValueIgnored:OFF -Xep:EnumOrdinal:OFF -Xep:StringSplitter:OFF -Xep:AddressSelection:OFF -Xep:StringConcatToTextBlock:OFF -Xep:ImmutableEnumChecker:OFF -Xep:NonApiType:OFF -Xep:MissingSummary:OFF</lint.off.in.tests>
+        <lint.off.in.tests>-Xep:FutureReturnValueIgnored:OFF -Xep:EnumOrdinal:OFF -Xep:StringSplitter:OFF -Xep:AddressSelection:OFF -Xep:StringConcatToTextBlock:OFF -Xep:ImmutableEnumChecker:OFF -Xep:InlineFormatString:OFF -Xep:JUnitMethodInvoked:OFF -Xep:NonApiType:OFF -Xep:MissingSummary:OFF</lint.off.in.tests>
       </properties>
       <build>
         <pluginManagement>
@@ -683,7 +687,7 @@
                     <compilerArgs combine.children="append">
                       <arg>-XDcompilePolicy=simple</arg>
                       <arg>--should-stop=ifError=FLOW</arg>
-                      <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.raftqueue</arg>
+                      <arg>-Xplugin:ErrorProne ${lint.off} -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.raftqueue</arg>
                     </compilerArgs>
                   </configuration>
                 </execution>
@@ -693,7 +697,7 @@
                     <compilerArgs combine.children="append">
                       <arg>-XDcompilePolicy=simple</arg>
                       <arg>--should-stop=ifError=FLOW</arg>
-                      <arg>-Xplugin:ErrorProne ${lint.off.in.tests} -Xep:NullAway:OFF -XepOpt:NullAway:AnnotatedPackages=io.raftqueue</arg>
+                      <arg>-Xplugin:ErrorProne ${lint.off} ${lint.off.in.tests} -Xep:NullAway:OFF -XepOpt:NullAway:AnnotatedPackages=io.raftqueue</arg>
                     </compilerArgs>
                   </configuration>
                 </execution>

@@ -86,7 +86,7 @@ final class StockCluster implements EngineCluster {
         } catch (Exception e) {
             throw new IllegalStateException(name + " does not start", e);
         }
-        seniority.remove((Integer) i);
+        seniority.remove(/* element */ Integer.valueOf(i));
         seniority.add(i);
     }
 

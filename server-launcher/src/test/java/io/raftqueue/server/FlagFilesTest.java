@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftqueue.simulation.ChildJvm;
 import java.io.IOException;
+import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,7 +41,7 @@ class FlagFilesTest {
         String text = "\uFEFF# node 1\r\n-leader#first\r\n-dir=\"my data\" \\\r\n-id=o'brien# who else\r"
                 + "-tls 'C:\\node \\'1\\'' \"-ca=a#b\" # rest";
 
-        assertThat(expand(text.getBytes(encoding)))
+        assertThat(expand(text.getBytes(Charset.forName(encoding))))
                 .containsExactly("-leader", "-dir=my data", "-id=o'brien", "-tls", "C:\\node '1'", "-ca=a#b");
         assertThat(warnings).isEmpty();
     }

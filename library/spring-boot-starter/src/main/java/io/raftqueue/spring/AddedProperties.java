@@ -119,7 +119,7 @@ final class AddedProperties implements ConfigurationPropertiesBindHandlerAdvisor
                                 : result);
             }
 
-            /** Spring fails to make a path of a resource in a jar. */
+            // Spring fails to make a path of a resource in a jar.
             @Override
             public @Nullable Object onFailure(
                     ConfigurationPropertyName name, Bindable<?> target, BindContext context, Exception error)

@@ -188,7 +188,7 @@ class QueueListenerTest extends StarterFixture {
                     }
                 }),
                 arguments("it is a suspend function: remove suspend, and wrap its body in runBlocking", new Object() {
-                    /** Kotlin compiles {@code suspend fun ship(order: Order)} to this signature. */
+                    // Kotlin compiles "suspend fun ship(order: Order)" to this signature.
                     @QueueListener("q")
                     Object ship(Order order, Continuation<Object> continuation) {
                         return order;

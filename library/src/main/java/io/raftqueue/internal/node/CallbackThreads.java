@@ -148,6 +148,7 @@ final class CallbackThreads implements Executor {
     /**
      * @param before the callback that was at the head at the previous check
      */
+    @SuppressWarnings("ReferenceEquality")
     private void checkProgress(@Nullable Runnable before) {
         Runnable first = waiting.peek();
         if (first != null) {

@@ -55,6 +55,7 @@ final class CollectedSends implements Sends {
     }
 
     @Override
+    @SuppressWarnings("ReferenceEquality")
     public <U> Sends send(RaftQueue<U> to, U payload, SendOptions options) {
         if (!(to instanceof ReplicatedQueue<U> queue) || queue.node != node) {
             throw new IllegalArgumentException(to + " is not a queue of " + node

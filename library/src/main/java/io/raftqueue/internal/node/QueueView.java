@@ -68,6 +68,7 @@ public final class QueueView<T> extends AbstractQueue<T> implements BlockingQueu
     }
 
     @Override
+    @SuppressWarnings("ReferenceEquality")
     public boolean addAll(Collection<? extends T> elements) {
         if (elements == this) {
             throw new IllegalArgumentException("a queue cannot be added to itself");
@@ -204,6 +205,7 @@ public final class QueueView<T> extends AbstractQueue<T> implements BlockingQueu
     }
 
     @Override
+    @SuppressWarnings("ReferenceEquality")
     public int drainTo(Collection<? super T> target, int maxElements) {
         Objects.requireNonNull(target, "target");
         if (target == this) {

@@ -124,7 +124,7 @@ public abstract class ReplicatedNode implements InternalNode {
      * @param opener creates the backend, which must use the same clock, and report its events to the given listener
      * @param maxFetchedBytes the limit on taken messages that have not yet reached their callers
      */
-    @SuppressWarnings("this-escape") // the callbacks use no state of a subclass
+    @SuppressWarnings({"this-escape", "ReferenceEquality"}) // the callbacks use no state of a subclass
     protected ReplicatedNode(
             String id,
             CallLimits limits,
@@ -280,6 +280,7 @@ public abstract class ReplicatedNode implements InternalNode {
     }
 
     @Override
+    @SuppressWarnings("ReferenceEquality")
     public boolean owns(RaftQueue<?> queue) {
         return queue instanceof ReplicatedQueue<?> own && own.node == this;
     }

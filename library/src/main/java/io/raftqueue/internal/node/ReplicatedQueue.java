@@ -319,6 +319,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
         return view.numbering.get();
     }
 
+    @SuppressWarnings("ReferenceEquality")
     CompletableFuture<Result> propose(Command command, UnaryOperator<Command> position) {
         node.workers.onCommand();
         Command numbered = position.apply(command);

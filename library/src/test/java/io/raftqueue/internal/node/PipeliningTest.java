@@ -102,6 +102,7 @@ class PipeliningTest {
         "CLIENT, 1, 2, 10",
         "MEMBER, 3, 2, 10"
     })
+    @SuppressWarnings("ReferenceEquality")
     void aWorkerLeasesAheadAndKeepsTheOrderThroughFailures(
             AccessMode mode, int groups, int concurrency, int batchSize) {
         int count = 600;

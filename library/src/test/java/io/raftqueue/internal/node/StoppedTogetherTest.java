@@ -32,6 +32,7 @@ class StoppedTogetherTest {
     private Worker worker;
 
     @BeforeEach
+    @SuppressWarnings("ReferenceEquality")
     void startJob(@TempDir Path directory) throws InterruptedException {
         cluster = ClusterFixture.started(directory, 3);
         cluster.awaitContact();

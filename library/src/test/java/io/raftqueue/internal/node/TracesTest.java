@@ -36,17 +36,7 @@ class TracesTest extends SingleNodeTestBase {
     private static final String ONE = "0af7651916cd43dd8448eb211c80319c";
     private static final String OTHER = "1af7651916cd43dd8448eb211c80319c";
     private static final String NONE = "0".repeat(32);
-    private static final TextMapGetter<Map<String, String>> GETTER = new TextMapGetter<>() {
-        @Override
-        public Iterable<String> keys(Map<String, String> headers) {
-            return headers.keySet();
-        }
-
-        @Override
-        public String get(Map<String, String> headers, String name) {
-            return headers.get(name);
-        }
-    };
+    private static final TextMapGetter<Map<String, String>> GETTER = Map::get;
 
     @BeforeEach
     @SuppressWarnings("MustBeClosedChecker") // the worker closes it

@@ -238,6 +238,7 @@ class WorkerTest extends AccessModesTestBase {
     }
 
     @Test
+    @SuppressWarnings("ReferenceEquality")
     void handlersOfTwoWorkersMayCloseAtTheSameTime() throws Exception {
         WorkerOptions patient = WorkerOptions.of(1).drain(Duration.ofMinutes(3));
         RaftQueue<String> other = fixture.queue("mails", PayloadCodec.string());
@@ -304,6 +305,7 @@ class WorkerTest extends AccessModesTestBase {
     }
 
     @Test
+    @SuppressWarnings("ReferenceEquality")
     void subscribeIsRejectedWhileClosing() throws Exception {
         for (AutoCloseable item : List.of(queue, fixture.owner())) {
             RaftQueue<String> handle = item == queue ? queue : fixture.queue();

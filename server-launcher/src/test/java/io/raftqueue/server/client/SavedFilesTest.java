@@ -10,6 +10,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.SequenceInputStream;
+import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -48,7 +49,8 @@ class SavedFilesTest extends ProxiedNodeFixture {
     @ParameterizedTest
     @CsvSource({"send, UTF-16LE", "send, UTF-16BE", "send, UTF-8", "import, UTF-16LE", "import, UTF-8"})
     void byteOrderMarkSelectsTheEncoding(String command, String encoding) throws IOException {
-        CommandRun result = run(("\uFEFF" + FIRST + "\r\r" + SECOND).getBytes(encoding), command, target(command));
+        CommandRun result =
+                run(("\uFEFF" + FIRST + "\r\r" + SECOND).getBytes(Charset.forName(encoding)), command, target(command));
 
         assertThat(stored()).containsExactly(FIRST, SECOND);
         assertThat(result.err()).isEmpty();
@@ -197,8 +199,8 @@ class SavedFilesTest extends ProxiedNodeFixture {
 
     private CommandRun sendWithContext(String json, String encoding) throws IOException {
         Path contexts = Files.createDirectories(directory.resolve("raftqueue/context"));
-        Files.write(contexts.resolve("shop.json"), ("\uFEFF" + json).getBytes(encoding));
-        Files.write(contexts.resolveSibling("context.txt"), "\uFEFFshop\r\n".getBytes(encoding));
+        Files.write(contexts.resolve("shop.json"), ("\uFEFF" + json).getBytes(Charset.forName(encoding)));
+        Files.write(contexts.resolveSibling("context.txt"), "\uFEFFshop\r\n".getBytes(Charset.forName(encoding)));
         return CommandRun.queue(Map.of("XDG_CONFIG_HOME", directory.toString()), "send", name, "hello");
     }
 

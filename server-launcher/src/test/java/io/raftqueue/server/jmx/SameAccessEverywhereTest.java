@@ -175,7 +175,7 @@ class SameAccessEverywhereTest {
     }
 
     /** An operation, what it does for the clients that may perform it, and its form in each interface. */
-    private static final class Row {
+    static final class Row {
         final String title;
         final Set<String> allowed;
         final Outcome outcome;

@@ -43,6 +43,7 @@ public final class ApplicationLoader {
         return true;
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private static boolean sees(@Nullable ClassLoader loader, Class<?> type) {
         // Programs ask for a codec at every send, so the usual cases must not search the class path.
         for (ClassLoader each = type.getClassLoader(); each != null; each = each.getParent()) {

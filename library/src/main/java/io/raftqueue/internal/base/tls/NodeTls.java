@@ -284,6 +284,7 @@ public final class NodeTls implements AutoCloseable {
         }
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private @Nullable Credentials reloadFromApplication() {
         SSLContext context = Objects.requireNonNull(tls.context()).get();
         if (context == current.members()) {

@@ -149,6 +149,7 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
      * Rewrites configurations from before {@link DataDirectory#beginGeneration} with the current cluster id. Joining
      * nodes would otherwise read the old id and conclude that they belong to another cluster.
      */
+    @SuppressWarnings("ReferenceEquality")
     private List<Entry> withCurrentClusterId(List<Entry> entries) {
         List<Entry> rewritten = entries;
         for (int i = 0; cluster != null && i < entries.size(); i++) {
@@ -399,6 +400,7 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
         return null;
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private SnapshotFile newestSnapshot() {
         SnapshotFile newest = parts.snapshots.newest();
         byte[] members = newest.snapshot().configuration();

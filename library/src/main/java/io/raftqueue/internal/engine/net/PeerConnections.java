@@ -122,6 +122,7 @@ public final class PeerConnections implements PeerLinks, AutoCloseable {
      * Returns the link to an address, or null if there are too many or no thread can be started. Any peer can request
      * responses to any number of addresses, so the links are limited.
      */
+    @SuppressWarnings("ReferenceEquality")
     private @Nullable PeerLink link(ConcurrentMap<String, PeerLink> linkMap, String address, int limit) {
         PeerLink known = linkMap.get(address);
         if (known != null || closed || !hasCapacity(linkMap, limit)) {

@@ -84,6 +84,7 @@ public final class JsonSanitizer {
         position++;
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private void replace(int digits) {
         if (sanitized == json) {
             sanitized = json.clone();

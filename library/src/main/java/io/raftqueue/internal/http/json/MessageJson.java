@@ -97,6 +97,7 @@ public final class MessageJson {
     }
 
     /** Writes a comma and the payload: as the field {@code name}, as that field with the suffix Base64, or as both. */
+    @SuppressWarnings("ReferenceEquality")
     public static void appendPayload(ResponseBuffer out, String name, EncodedMessage message, PayloadMode mode) {
         byte[] payload = message.payload();
         Form form = mode.form(message.contentType(), payload);

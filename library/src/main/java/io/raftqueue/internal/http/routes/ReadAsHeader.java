@@ -24,6 +24,7 @@ record ReadAsHeader(String kind, @Nullable String note) {
     private static final String FETCH = "text/plain;charset=UTF-8";
 
     /** Describes a single payload. */
+    @SuppressWarnings("ReferenceEquality")
     static ReadAsHeader payload(String contentType, byte[] body) {
         MessageJson.Form form = MessageJson.Form.of(contentType, body);
         String note = null;

@@ -134,6 +134,7 @@ final class HttpsPort {
     }
 
     /** Returns the SSL provider, updated to the current certificate. */
+    @SuppressWarnings("ReferenceEquality")
     private UndertowXnioSsl current() {
         if (ssl.getSslContext() != tls.https()) {
             ssl.updateSSLContext(tls.https());

@@ -231,6 +231,7 @@ public record UndertowServer(
     }
 
     /** XNIO never removes its MBean, which would keep the class loader of an undeployed application in memory. */
+    @SuppressWarnings("ReferenceEquality")
     private static void unregisterXnio() {
         MBeanServer server = ManagementFactory.getPlatformMBeanServer();
         try {

@@ -56,6 +56,7 @@ final class EarlyLeaseTurns {
     }
 
     /** Forgets a completed lease, so that its consumer can be garbage collected. */
+    @SuppressWarnings("ReferenceEquality")
     synchronized void onLeaseDone(OpenCall<?> call) {
         lastLease = lastLease == call ? null : lastLease;
     }

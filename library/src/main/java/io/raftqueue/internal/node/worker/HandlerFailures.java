@@ -74,6 +74,7 @@ final class HandlerFailures {
      * @param handled the handler's messages; those that it settled are not reported, unless it settled all of them
      * @param delay see {@link #backoff}
      */
+    @SuppressWarnings("ReferenceEquality")
     void report(List<? extends LeasedDelivery<?>> handled, Throwable cause, @Nullable Duration delay) {
         QueueSettings settings = queue.settings();
         List<? extends LeasedDelivery<?>> unsettled =

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftqueue.internal.engine.replica.LoggedLines;
 import java.io.IOException;
+import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -172,7 +173,7 @@ class AccessFileTest {
     @CsvSource({"UTF-16LE, \ufeff", "UTF-16BE, \ufeff", "UTF-16LE, ''", "ISO-8859-1, ''"})
     void otherEncodingsAreReadAndAppendedTo(String encoding, String bom) throws IOException {
         Path file = directory.resolve("access.txt");
-        Files.write(file, (bom + "# Käufer\r\nshop " + HASH + " send").getBytes(encoding));
+        Files.write(file, (bom + "# Käufer\r\nshop " + HASH + " send").getBytes(Charset.forName(encoding)));
 
         String token = AccessFile.addToken(file, "ops", List.of("admin"));
 

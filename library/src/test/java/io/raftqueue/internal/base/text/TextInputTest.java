@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.PipedInputStream;
 import java.io.PipedOutputStream;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -52,7 +53,7 @@ class TextInputTest {
             List<String> expected = List.of("Jörg \uD83D\uDE00", "", " b ", longLine);
             for (String end : List.of("\n", "\r\n", "\r")) {
                 for (String last : List.of("", end)) {
-                    byte[] bytes = ("\uFEFF" + String.join(end, expected) + last).getBytes(encoding);
+                    byte[] bytes = ("\uFEFF" + String.join(end, expected) + last).getBytes(Charset.forName(encoding));
                     assertThat(lines(input(bytes, bytesPerRead))).isEqualTo(expected);
                 }
             }

@@ -83,6 +83,7 @@ final class SlowDisk {
         }
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private <T> T wrap(Class<T> type, T target) {
         return Proxies.of(type, (proxy, method, arguments) -> {
             if (method.isDefault()) { // so that each of its reads and writes is an operation

@@ -162,6 +162,7 @@ class PeerConnectionsTest {
      * reader blocks when it runs a batch inline, and when the Raft thread applies backpressure.
      */
     @Test
+    @SuppressWarnings("ReferenceEquality")
     void keepAlivesContinueWhileReaderIsBlocked() throws IOException {
         disk = new CompletableFuture<>();
         try (Socket small = dial(MEMBER);

@@ -173,7 +173,7 @@ class CommandWorkTest {
     }
 
     /** @param commands prepares the queue, and returns the commands whose work is counted */
-    private record Case(String name, Function<Fixture, List<? extends Command>> commands) {
+    record Case(String name, Function<Fixture, List<? extends Command>> commands) {
         @Override
         public String toString() {
             return name;

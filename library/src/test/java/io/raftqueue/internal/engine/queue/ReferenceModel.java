@@ -245,7 +245,7 @@ final class ReferenceModel {
             return in(state -> !state.isDead()).stream()
                     .filter(other -> message.content.group().equals(other.content.group()))
                     .min(Comparator.comparing((Message other) -> other.state != StoredState.LEASED)
-                            .thenComparing(other -> other.state == StoredState.LEASED ? -other.id : other.id))
+                            .thenComparingLong(other -> other.state == StoredState.LEASED ? -other.id : other.id))
                     .orElseThrow()
                     .id;
         }
@@ -272,7 +272,7 @@ final class ReferenceModel {
         List<Message> ready() {
             return messages.values().stream()
                     .filter(this::isAvailable)
-                    .sorted(Comparator.comparing((Message message) -> -message.priority))
+                    .sorted(Comparator.comparingInt((Message message) -> -message.priority))
                     .toList();
         }
 
@@ -850,6 +850,7 @@ final class ReferenceModel {
         message.expirations = Math.min(message.expirations + 1, Math.min(message.deliveries, 7));
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private void releaseRestOfRun(ModelQueue queue, Message returned) {
         for (Message later : returned.run) {
             if (later.id > returned.id
@@ -1548,7 +1549,7 @@ final class ReferenceModel {
         }
         if (bug == InjectedBug.PRIORITY_IGNORED) {
             return queue.ready().stream()
-                    .sorted(Comparator.comparing((Message message) -> message.id))
+                    .sorted(Comparator.comparingLong((Message message) -> message.id))
                     .toList();
         }
         if (bug == InjectedBug.REDELIVERY_GOES_LAST) {
@@ -1691,6 +1692,7 @@ final class ReferenceModel {
         return parts.isEmpty() ? new Result.Taken(queue.uid, queue.firstUntracked(), 0) : Result.Runs.of(parts);
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private Result lease(ModelQueue queue, DeliveryCommand.Lease lease) {
         long millis = lease.leaseMillis() == 0 ? queue.setting(Setting.LEASE) : Math.max(0, lease.leaseMillis());
         List<Message> all = new ArrayList<>();

@@ -352,6 +352,7 @@ class ReleasedHistoriesTest {
             }
         }
 
+        @SuppressWarnings("DistinctVarargsChecker") // two independent draws
         private String queue() {
             return "q" + Math.min(random.nextInt(7), random.nextInt(7));
         }
@@ -511,6 +512,7 @@ class ReleasedHistoriesTest {
             return new StoreProgress(queueOf(run), run.queueUid(), delivery, message(null));
         }
 
+        @SuppressWarnings("DistinctVarargsChecker") // two independent draws
         private String tenant() {
             return "t" + Math.min(random.nextInt(5), random.nextInt(5));
         }

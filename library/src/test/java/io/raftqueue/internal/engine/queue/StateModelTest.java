@@ -183,7 +183,7 @@ class StateModelTest {
                 .anyMatch(seed -> fails(new Run(seed, InjectedBug.NONE, rules)));
     }
 
-    private enum TinyLimits implements IntFunction<Rules> {
+    enum TinyLimits implements IntFunction<Rules> {
         RIGHT(true, true, 65_536),
         EXPIRED_KEYS_REVIVE(false, true, 65_536),
         FEW_PURGE_SURVIVORS_RETURNABLE(true, false, 65_536),
@@ -498,7 +498,7 @@ class StateModelTest {
                             .map(StoredMessage::id)
                             .toList())
                     .isEqualTo(queue.in(each -> each == StoredState.READY).stream()
-                            .sorted(Comparator.comparing((ReferenceModel.Message message) -> -message.priority))
+                            .sorted(Comparator.comparingInt((ReferenceModel.Message message) -> -message.priority))
                             .map(message -> message.id)
                             .toList());
         }

@@ -143,8 +143,8 @@ final class TenantModel {
                 .map(Message::tenant)
                 .toList();
         return allowed.stream()
-                .sorted(Comparator.comparing((Message message) -> -message.priority)
-                        .thenComparing(message -> -weighedWait(
+                .sorted(Comparator.comparingInt((Message message) -> -message.priority)
+                        .thenComparingLong(message -> -weighedWait(
                                 by.kind(),
                                 message.tenant(),
                                 leased.get(message.tenant()) - fewest.get(message.priority),
@@ -191,7 +191,8 @@ final class TenantModel {
         for (Predicate<Message> kind : kinds) {
             List<Message> gone = in(tenant, state -> true).stream()
                     .filter(kind.and(message -> message.id < belowId))
-                    .sorted(Comparator.comparing(message -> message.state == StoredState.READY ? message.priority : 0))
+                    .sorted(Comparator.comparingInt(
+                            message -> message.state == StoredState.READY ? message.priority : 0))
                     .limit(max - count)
                     .toList();
             gone.forEach(message -> queue.remove(message.id, OutcomeKind.CANCELLED));
@@ -210,7 +211,7 @@ final class TenantModel {
                 .filter(tenant -> !tenant.equals(NONE))
                 .distinct()
                 .map(this::describe)
-                .sorted(Comparator.comparing((TenantStats tenant) -> -tenant.total())
+                .sorted(Comparator.comparingLong((TenantStats tenant) -> -tenant.total())
                         .thenComparing(TenantStats::name))
                 .toList();
     }

@@ -185,7 +185,7 @@ final class CommittedJobs implements CommittedHistory.ApplyListener {
 
     private void onLeased(long id, long index, long time, long millis) {
         Job next = in(State.WAITING)
-                .min(Comparator.comparing((Job job) -> -job.priority).thenComparing(job -> job.id))
+                .min(Comparator.comparingInt((Job job) -> -job.priority).thenComparingLong(job -> job.id))
                 .orElse(null);
         if (next == null || next.id != id) {
             onViolation.accept("priority: message " + id + " is delivered instead of " + (next == null ? 0 : next.id));

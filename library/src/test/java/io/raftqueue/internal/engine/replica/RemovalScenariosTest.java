@@ -337,7 +337,7 @@ class RemovalScenariosTest {
         assertThat(forwarded).satisfies(n -> assertThat(n.get()).isBetween(10, 20)); // twice per second
     }
 
-    private enum AfterRemoval {
+    enum AfterRemoval {
         THE_LEADER_DIED,
         IT_WAS_STARTED_AGAIN,
         A_NODE_LEADS_THAT_IT_DOES_NOT_KNOW

@@ -74,6 +74,7 @@ class MovedCountsTest {
     }
 
     @Test
+    @SuppressWarnings("DistinctVarargsChecker") // each message is sent twice
     void allSourcesOfADeadLetterQueueShareOneScan() {
         List<MovedDeadLetters> all = IntStream.range(1, ReplicatedQueueStats.MAX_QUEUES)
                 .mapToObj(i -> new MovedDeadLetters("q" + i, "parked"))

@@ -434,6 +434,7 @@ final class SimulatedQueue {
     }
 
     /** Returns false if the delivery is stale. */
+    @SuppressWarnings("ReferenceEquality")
     boolean extend(Leased delivery, long nanos) {
         Stored message = delivery.stored;
         Map.Entry<Long, Stored> before = message.group == null ? null : message.group.lowerEntry(message.id);

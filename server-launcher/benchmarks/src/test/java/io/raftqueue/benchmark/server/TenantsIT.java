@@ -80,6 +80,7 @@ final class TenantsIT {
         return SendOptions.none().tenant(tenant);
     }
 
+    @SuppressWarnings("AnnotateFormatMethod") // this module lacks the annotation
     private static void print(String format, Object... arguments) {
         System.out.println(String.format(Locale.ROOT, format, arguments));
     }

@@ -34,6 +34,7 @@ public final class Signals {
     }
 
     /** Like {@link #onSignal(Consumer)}, for the signals of these names, such as {@code HUP}. */
+    @SuppressWarnings("ReferenceEquality")
     public static void onSignal(List<String> names, Consumer<String> listener) {
         try {
             Class<?> signal = Class.forName("sun.misc.Signal");

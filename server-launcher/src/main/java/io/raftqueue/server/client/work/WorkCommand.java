@@ -88,7 +88,8 @@ public final class WorkCommand extends SingleQueueCommand {
     private static final Duration MIN_TIMEOUT = Duration.ofSeconds(1);
 
     /** The longest duration that fits in a long of nanoseconds. */
-    private static final Duration MAX_TIMEOUT = Duration.ofDays(NANOSECONDS.toDays(Long.MAX_VALUE));
+    private static final Duration MAX_TIMEOUT =
+            Duration.ofDays(Duration.ofNanos(Long.MAX_VALUE).toDays());
 
     /**
      * Signals this close together count as one: some parent programs forward a signal that this process also received.

@@ -82,6 +82,7 @@ final class DiskErrors {
     }
 
     /** Translates the error of creating, renaming or opening a file, which may also fail for lack of a descriptor. */
+    @SuppressWarnings("ReferenceEquality")
     static IOException translateOpenError(Path file, IOException e) {
         IOException translated = translateWriteError(file, e);
         return translated == e && FileDescriptors.areExhausted(e)

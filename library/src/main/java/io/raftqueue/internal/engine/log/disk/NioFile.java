@@ -132,6 +132,7 @@ final class NioFile implements DiskFile {
         }
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private synchronized void reopen(FileChannel broken) throws IOException {
         if (closed) {
             throw new ClosedChannelException();

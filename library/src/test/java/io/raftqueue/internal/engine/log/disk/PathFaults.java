@@ -161,7 +161,7 @@ public final class PathFaults extends ForwardingProvider {
                 return real.tryLock(position, size, shared);
             }
 
-            /** No power is lost here, and a sweep would spend its time waiting. */
+            // No power is lost here, and a sweep would spend its time waiting.
             @Override
             public void force(boolean metadata) {}
         };

@@ -189,6 +189,7 @@ final class SimulatedContent {
     }
 
     /** Returns the content after a power cut. */
+    @SuppressWarnings("ReferenceEquality")
     SimulatedContent afterPowerCut(IntPredicate survives, Decisions decisions) {
         byte[] bytes = durable;
         ownsDurable = false;

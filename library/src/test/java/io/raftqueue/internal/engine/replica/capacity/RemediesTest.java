@@ -86,7 +86,7 @@ class RemediesTest {
      * @param alerts whether operators get an alert, which must give the same remedy
      * @param setUp returns the refused command
      */
-    private record Case(CapacityRefusal refusal, UsagePart cause, boolean alerts, Function<SmallNode, Command> setUp) {}
+    record Case(CapacityRefusal refusal, UsagePart cause, boolean alerts, Function<SmallNode, Command> setUp) {}
 
     private static final List<Case> CASES = List.of(
             new Case(QUEUE_HEAP, KEYS, true, node -> node.fill(n -> keys("q", n, Map.of()))),
