@@ -81,7 +81,7 @@ class SameAccessEverywhereTest {
     private static int queues;
 
     /** A queue with four messages: "a" is dead, "b" is leased, "c" is delayed and named "n", and "d" is ready. */
-    private static final class Subject {
+    static final class Subject {
         final String name = "shop" + queues++;
         final RaftQueue<String> queue = local(name);
         final String receipt;
@@ -170,7 +170,7 @@ class SameAccessEverywhereTest {
         }
     }
 
-    private interface Call {
+    interface Call {
         Outcome make(String client, Subject subject) throws Exception;
     }
 
