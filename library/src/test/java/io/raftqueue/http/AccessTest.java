@@ -353,9 +353,10 @@ class AccessTest {
         var accessControl = new AccessControl(new CurrentAccess(pipe), null, false);
         Files.delete(pipe);
         SystemCommand.run("mkfifo", pipe.toString());
-        var stalled = CompletableFuture.runAsync(() -> accessControl.refresh(node));
+        var stalled = CompletableFuture.runAsync(() -> accessControl.refresh(node), Threads::startDaemon);
         try (OutputStream writer = Files.newOutputStream(pipe)) { // returns once the first refresh has opened it
-            CompletableFuture.runAsync(() -> accessControl.refresh(node)).get(20, TimeUnit.SECONDS);
+            CompletableFuture.runAsync(() -> accessControl.refresh(node), Threads::startDaemon)
+                    .get(20, TimeUnit.SECONDS);
             assertThat(stalled).isNotDone();
             writer.write("# nobody\n".getBytes(StandardCharsets.UTF_8));
         }

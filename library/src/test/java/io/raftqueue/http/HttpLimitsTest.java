@@ -14,6 +14,7 @@ import io.raftqueue.internal.model.command.Command;
 import io.raftqueue.internal.node.InMemoryReplica;
 import io.raftqueue.internal.node.SingleNodeFixture;
 import io.raftqueue.simulation.Resources;
+import io.raftqueue.simulation.Threads;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -445,7 +446,7 @@ class HttpLimitsTest {
     }
 
     private CompletableFuture<Void> beginShutdown() {
-        CompletableFuture<Void> closed = CompletableFuture.runAsync(http::close);
+        CompletableFuture<Void> closed = CompletableFuture.runAsync(http::close, Threads::startDaemon);
         await("no new connections").until(() -> catchThrowable(() -> get("/livez")) instanceof IOException);
         return closed;
     }

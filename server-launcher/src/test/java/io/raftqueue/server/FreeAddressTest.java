@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.raftqueue.internal.base.text.HostPort;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.simulation.FreePorts;
+import io.raftqueue.simulation.Threads;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;
@@ -24,22 +25,24 @@ class FreeAddressTest {
         var from = new InetSocketAddress(InetAddress.getLoopbackAddress(), free().port());
         var to = new InetSocketAddress(InetAddress.getLoopbackAddress(), address.port());
         var stopped = new AtomicBoolean();
-        var accepted = CompletableFuture.supplyAsync(() -> {
-            int connections = 0;
-            while (!stopped.get()) {
-                try (var socket = new Socket()) {
-                    socket.setReuseAddress(true);
-                    socket.bind(from); // otherwise the OS might pick the port under test
-                    socket.connect(to);
-                    connections++;
-                } catch (ConnectException refused) {
-                    Thread.onSpinWait();
-                } catch (IOException e) {
-                    throw new IllegalStateException(e);
-                }
-            }
-            return connections;
-        });
+        var accepted = CompletableFuture.supplyAsync(
+                () -> {
+                    int connections = 0;
+                    while (!stopped.get()) {
+                        try (var socket = new Socket()) {
+                            socket.setReuseAddress(true);
+                            socket.bind(from); // otherwise the OS might pick the port under test
+                            socket.connect(to);
+                            connections++;
+                        } catch (ConnectException refused) {
+                            Thread.onSpinWait();
+                        } catch (IOException e) {
+                            throw new IllegalStateException(e);
+                        }
+                    }
+                    return connections;
+                },
+                Threads::startDaemon);
         for (int i = 0; i < 2_000; i++) {
             RunningNode.checkFree("-haddr", address);
         }

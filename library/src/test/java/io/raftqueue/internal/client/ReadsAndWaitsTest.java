@@ -26,6 +26,7 @@ import io.raftqueue.internal.model.protocol.ClientRequest.GetStats;
 import io.raftqueue.internal.model.protocol.ClientRequest.Watch;
 import io.raftqueue.internal.model.protocol.ProtocolResponse;
 import io.raftqueue.internal.model.protocol.ServerInfo;
+import io.raftqueue.simulation.Threads;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -322,17 +323,17 @@ class ReadsAndWaitsTest extends ScriptedClientFixture {
         first.next(ClientRequest.Browse.class).respond();
         listed.get();
 
-        var found = CompletableFuture.supplyAsync(() -> client.body(3, 7));
+        var found = CompletableFuture.supplyAsync(() -> client.body(3, 7), Threads::startDaemon);
         var read = first.next(ClientRequest.Read.class);
         assertThat(read.request).isEqualTo(new ClientRequest.Read("q", 5, 3, 7));
         read.respond(Map.of(), List.of(new ProtocolResponse.Body(3, 7, MessageCodec.encode(body))));
         assertThat(found.get()).isEqualTo(body);
 
-        var gone = CompletableFuture.supplyAsync(() -> client.body(3, 7));
+        var gone = CompletableFuture.supplyAsync(() -> client.body(3, 7), Threads::startDaemon);
         first.next(ClientRequest.Read.class).respond();
         assertFails(gone, IllegalStateException.class);
 
-        var thrown = CompletableFuture.supplyAsync(() -> catchThrowable(() -> client.body(3, 7)));
+        var thrown = CompletableFuture.supplyAsync(() -> catchThrowable(() -> client.body(3, 7)), Threads::startDaemon);
         first.next(ClientRequest.Read.class).reject(0, Kind.OVERLOADED);
         assertThat(thrown.get()).isInstanceOf(OverloadedException.class);
     }

@@ -9,6 +9,7 @@ import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.base.time.ManualClock;
 import io.raftqueue.internal.node.SingleNodeFixture.AccessMode;
+import io.raftqueue.simulation.Threads;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -34,7 +35,7 @@ class BusyWorkerTest {
     @AfterEach
     void close() {
         mayReturn.countDown();
-        var closed = CompletableFuture.runAsync(fixture::close);
+        var closed = CompletableFuture.runAsync(fixture::close, Threads::startDaemon);
         advanceUntil(closed::isDone);
         closed.join();
     }

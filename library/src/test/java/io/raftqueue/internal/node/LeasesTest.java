@@ -25,6 +25,7 @@ import io.raftqueue.StaleDeliveryException;
 import io.raftqueue.Worker;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.node.SingleNodeFixture.AccessMode;
+import io.raftqueue.simulation.Threads;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
@@ -117,7 +118,7 @@ class LeasesTest extends AccessModesTestBase {
     /** Asserts that the call fails when the leader is lost after its first command. */
     private void assertFailsPartway(ThrowingCallable call, String expectedPrefix) {
         replica.holdResponses();
-        var result = CompletableFuture.supplyAsync(() -> catchThrowable(call));
+        var result = CompletableFuture.supplyAsync(() -> catchThrowable(call), Threads::startDaemon);
         await().until(() -> replica.heldResponses() == 1);
         replica.leaderless(true);
         replica.releaseResponses();

@@ -26,6 +26,7 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.model.command.CommandCodec;
 import io.raftqueue.internal.model.command.SendingCommand;
 import io.raftqueue.internal.node.SingleNodeFixture.AccessMode;
+import io.raftqueue.simulation.Threads;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
@@ -365,7 +366,8 @@ class ReplicatedQueueTest extends AccessModesTestBase {
             broken.send("kept");
             CompletableFuture<String> later = broken.pollAsync();
             await().until(later::isDone);
-            for (CompletableFuture<String> call : List.of(later, CompletableFuture.supplyAsync(broken::poll))) {
+            for (CompletableFuture<String> call :
+                    List.of(later, CompletableFuture.supplyAsync(broken::poll, Threads::startDaemon))) {
                 assertThatThrownBy(call::join)
                         .cause()
                         .isInstanceOfSatisfying(

@@ -13,6 +13,7 @@ import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.internal.base.time.ManualClock;
 import io.raftqueue.internal.node.SingleNodeFixture.AccessMode;
+import io.raftqueue.simulation.Threads;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -171,7 +172,8 @@ class WorkerRestartsTest extends SingleNodeTestBase {
         started.acquire();
 
         try {
-            assertThat(CompletableFuture.runAsync(own.join()::close)).succeedsWithin(Duration.ofSeconds(20));
+            assertThat(CompletableFuture.runAsync(own.join()::close, Threads::startDaemon))
+                    .succeedsWithin(Duration.ofSeconds(20));
         } finally {
             clock.advance(Duration.ofSeconds(2)); // otherwise a failure would leave the fixture unable to close
         }
@@ -236,7 +238,7 @@ class WorkerRestartsTest extends SingleNodeTestBase {
         }
         started.acquire(2);
 
-        var closed = CompletableFuture.runAsync(queue::close);
+        var closed = CompletableFuture.runAsync(queue::close, Threads::startDaemon);
         interrupted.await();
         assertThat(closed).isNotDone();
         clock.advance(Duration.ofSeconds(2));

@@ -175,7 +175,7 @@ class WorkerTest extends AccessModesTestBase {
         });
         subscribed.countDown();
         closed.await();
-        CompletableFuture<Void> closing = CompletableFuture.runAsync(fixture.owner()::close);
+        CompletableFuture<Void> closing = CompletableFuture.runAsync(fixture.owner()::close, Threads::startDaemon);
         await().during(Duration.ofMillis(300)).until(() -> !closing.isDone());
         proceed.countDown();
         closing.get(60, TimeUnit.SECONDS);

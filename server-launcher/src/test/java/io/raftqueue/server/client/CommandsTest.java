@@ -7,6 +7,7 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.ServedNodeFixture;
 import io.raftqueue.server.Main;
 import io.raftqueue.server.client.terminal.CommandFailure;
+import io.raftqueue.simulation.Threads;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -108,9 +109,11 @@ class CommandsTest extends ServedNodeFixture {
         RaftQueue<String> narrow = node.queue("narrow", PayloadCodec.string());
         narrow.configure(settings -> settings.maxMessages(7));
         List<String> lines = IntStream.range(0, 50).mapToObj(i -> "line " + i).toList();
-        var received = CompletableFuture.supplyAsync(() -> lines.stream()
-                .map(line -> narrow.pollAsync(Duration.ofMinutes(1)).join())
-                .toList());
+        var received = CompletableFuture.supplyAsync(
+                () -> lines.stream()
+                        .map(line -> narrow.pollAsync(Duration.ofMinutes(1)).join())
+                        .toList(),
+                Threads::startDaemon);
 
         CommandRun sent = queueWithStdin(String.join("\n", lines), "send", "narrow");
 

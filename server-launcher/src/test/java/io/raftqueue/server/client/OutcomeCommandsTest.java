@@ -7,6 +7,7 @@ import io.raftqueue.MessageOutcome;
 import io.raftqueue.Subscription;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.simulation.Threads;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -40,7 +41,7 @@ class OutcomeCommandsTest extends ProxiedNodeFixture {
             return forward(request);
         });
         CompletableFuture<CommandRun> sending =
-                CompletableFuture.supplyAsync(() -> exiting(0, "send", name, "--wait", "hello"));
+                CompletableFuture.supplyAsync(() -> exiting(0, "send", name, "--wait", "hello"), Threads::startDaemon);
         CompletableFuture.anyOf(polled, sending).join();
         var job = queue.lease();
         job.setResult(job.payload() + " é\r\n", PayloadCodec.string());
@@ -195,7 +196,7 @@ class OutcomeCommandsTest extends ProxiedNodeFixture {
         keepOutcomes(plainRoutes);
         queue.sendAll(List.of("sleep 1000", "true"));
         var working = CompletableFuture.supplyAsync(
-                () -> exiting(0, "work", name, "--lease=3s", "--until-empty", "--", "sh"));
+                () -> exiting(0, "work", name, "--lease=3s", "--until-empty", "--", "sh"), Threads::startDaemon);
         await().until(() -> queue.outcome(1).state() == MessageOutcome.State.LEASED);
 
         exiting(0, "cancel", name, "--id=1");

@@ -9,6 +9,7 @@ import io.raftqueue.SendOptions;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.model.command.DeliveryCommand;
 import io.raftqueue.simulation.StubServer;
+import io.raftqueue.simulation.Threads;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -113,11 +114,13 @@ class RealNetworksTest extends ProxiedNodeFixture {
             return response;
         });
 
-        var work = CompletableFuture.supplyAsync(() -> work(
-                List.of("--parallel=200", "--lease=12s"),
-                "echo $MESSAGE_ID >> \"$0\"; while [ -e \"$1\" ]; do sleep 1; done",
-                runs,
-                busy));
+        var work = CompletableFuture.supplyAsync(
+                () -> work(
+                        List.of("--parallel=200", "--lease=12s"),
+                        "echo $MESSAGE_ID >> \"$0\"; while [ -e \"$1\" ]; do sleep 1; done",
+                        runs,
+                        busy),
+                Threads::startDaemon);
         try {
             await().atMost(Duration.ofSeconds(45))
                     .untilAsserted(() ->
@@ -139,7 +142,8 @@ class RealNetworksTest extends ProxiedNodeFixture {
         queue.send("a");
         Path done = directory.resolve("done");
         var work = CompletableFuture.supplyAsync(
-                () -> work(List.of("--lease=2h"), "until [ -e \"$0\" ]; do sleep 0.1; done", done));
+                () -> work(List.of("--lease=2h"), "until [ -e \"$0\" ]; do sleep 0.1; done", done),
+                Threads::startDaemon);
 
         try {
             var leased = await().atMost(Duration.ofSeconds(30))

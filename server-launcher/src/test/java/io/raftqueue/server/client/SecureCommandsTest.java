@@ -14,6 +14,7 @@ import io.raftqueue.server.secrets.CertificateDirectory;
 import io.raftqueue.server.secrets.Host;
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.Resources;
+import io.raftqueue.simulation.Threads;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -59,7 +60,8 @@ class SecureCommandsTest {
         var line = new ArrayList<>(List.of("work", "orders", "--until-empty"));
         line.addAll(List.of(options));
         line.addAll(List.of("--", "sh", "-c", script, runs.toString(), done.toString()));
-        return CompletableFuture.supplyAsync(() -> CommandRun.queue(environment, line.toArray(String[]::new)));
+        return CompletableFuture.supplyAsync(
+                () -> CommandRun.queue(environment, line.toArray(String[]::new)), Threads::startDaemon);
     }
 
     @Test

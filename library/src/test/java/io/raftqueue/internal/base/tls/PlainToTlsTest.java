@@ -9,6 +9,7 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.Tls;
 import io.raftqueue.internal.node.ClusterFixture;
 import io.raftqueue.simulation.TestAuthority;
+import io.raftqueue.simulation.Threads;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -102,7 +103,7 @@ class PlainToTlsTest {
         cluster.node(1).awaitReady(TIMEOUT);
         List<CompletableFuture<Void>> senders = new ArrayList<>();
         for (int i = 0; i < 4; i++) {
-            senders.add(CompletableFuture.runAsync(this::send));
+            senders.add(CompletableFuture.runAsync(this::send, Threads::startDaemon));
         }
         restartAll(Tls::prefer);
         awaitNoPlaintextConnections();

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.raftqueue.internal.engine.log.disk.NioDirectory;
 import io.raftqueue.simulation.ChildJvm;
+import io.raftqueue.simulation.Threads;
 import java.io.FileInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -78,7 +79,8 @@ class FileDescriptorExhaustionTest {
                 throw new IllegalStateException("the entry was rejected but written");
             }
             Thread reader = Thread.currentThread();
-            CompletableFuture<Void> later = CompletableFuture.runAsync(() -> releaseDescriptors(openFiles, reader));
+            CompletableFuture<Void> later =
+                    CompletableFuture.runAsync(() -> releaseDescriptors(openFiles, reader), Threads::startDaemon);
             model.checkBodies("old messages");
             later.join();
             work(model);

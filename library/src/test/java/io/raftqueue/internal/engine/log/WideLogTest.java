@@ -10,6 +10,7 @@ import io.raftqueue.internal.engine.log.disk.DiskDirectory;
 import io.raftqueue.internal.engine.log.disk.NioDirectory;
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk.Fault;
+import io.raftqueue.simulation.Threads;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -532,13 +533,15 @@ class WideLogTest {
         try (NioDirectory files = NioDirectory.open(directory)) {
             Node node = new Node(files, options, 30).send(1, 30, 16, 0);
             AtomicLong stored = new AtomicLong(node.sent);
-            CompletableFuture<Void> reader = CompletableFuture.runAsync(() -> {
-                Random random = new Random(1);
-                for (long sent = stored.get(); sent > 0; sent = stored.get()) {
-                    long number = sent - 1 - random.nextLong(Math.min(sent, random.nextBoolean() ? 90 : 900));
-                    node.check(1 + number % 30, 1 + number / 30, number);
-                }
-            });
+            CompletableFuture<Void> reader = CompletableFuture.runAsync(
+                    () -> {
+                        Random random = new Random(1);
+                        for (long sent = stored.get(); sent > 0; sent = stored.get()) {
+                            long number = sent - 1 - random.nextLong(Math.min(sent, random.nextBoolean() ? 90 : 900));
+                            node.check(1 + number % 30, 1 + number / 30, number);
+                        }
+                    },
+                    Threads::startDaemon);
             try {
                 for (int round = 0; round < 100; round++) {
                     stored.set(node.send(1, 30, 16, 4_000).sent);

@@ -12,6 +12,7 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.Subscription;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.simulation.Threads;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -166,7 +167,7 @@ class SqsSdkTest {
     void longPollEndsWithTheFirstMessage() {
         String url = create(name, Map.of("ReceiveMessageWaitTimeSeconds", "20"));
         var received = CompletableFuture.supplyAsync(
-                () -> sqs.receiveMessage(r -> r.queueUrl(url)).messages());
+                () -> sqs.receiveMessage(r -> r.queueUrl(url)).messages(), Threads::startDaemon);
 
         send(url, "late");
 

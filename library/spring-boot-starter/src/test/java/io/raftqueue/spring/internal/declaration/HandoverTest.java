@@ -15,6 +15,7 @@ import io.raftqueue.http.Loopback;
 import io.raftqueue.internal.base.access.Token;
 import io.raftqueue.internal.model.settings.QueueSetting;
 import io.raftqueue.released.ReleasesSince;
+import io.raftqueue.simulation.Threads;
 import io.raftqueue.spring.ReleasedStarterTest;
 import io.raftqueue.spring.StarterFixture;
 import io.raftqueue.testing.TestClock;
@@ -269,7 +270,7 @@ class HandoverTest extends StarterFixture {
         QueueConfigurer sibling = start(GREEN);
         failing.onStartFailed();
 
-        var closed = CompletableFuture.runAsync(failing::destroy);
+        var closed = CompletableFuture.runAsync(failing::destroy, Threads::startDaemon);
         await().until(() -> {
             assertApplied(GREEN);
             sibling.compare();

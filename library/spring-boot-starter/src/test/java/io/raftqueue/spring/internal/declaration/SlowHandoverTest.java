@@ -10,6 +10,7 @@ import io.raftqueue.Subscription;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.simulation.FaultProxy;
+import io.raftqueue.simulation.Threads;
 import io.raftqueue.spring.StarterFixture;
 import io.raftqueue.testing.TestClock;
 import java.time.Duration;
@@ -124,7 +125,8 @@ class SlowHandoverTest extends StarterFixture {
         QueueConfigurer canary = startIdle(client, NEW_FILTER);
         link.freeze();
 
-        assertThat(CompletableFuture.runAsync(canary::destroy)).succeedsWithin(Duration.ofSeconds(15));
+        assertThat(CompletableFuture.runAsync(canary::destroy, Threads::startDaemon))
+                .succeedsWithin(Duration.ofSeconds(15));
         link.thaw();
     }
 }

@@ -678,7 +678,7 @@ class OutboxTest extends StarterFixture {
         QueueTemplate queues = start();
         commit(() -> {
             queues.sendOnCommit("orders", "slow");
-            CompletableFuture.runAsync(() -> commit(() -> queues.sendOnCommit("orders", "fast")))
+            CompletableFuture.runAsync(() -> commit(() -> queues.sendOnCommit("orders", "fast")), Threads::startDaemon)
                     .join();
             await().until(() -> payloads("orders").contains("fast"));
         });

@@ -107,7 +107,7 @@ class ClosingWhileFailingTest {
             throw new IllegalStateException("broken while it is being closed");
         });
         started.get(60, TimeUnit.SECONDS);
-        CompletableFuture.runAsync(replica::crash).get(60, TimeUnit.SECONDS);
+        CompletableFuture.runAsync(replica::crash, Threads::startDaemon).get(60, TimeUnit.SECONDS);
 
         assertThat(calls).allMatch(CompletableFuture::isDone);
         assertThatThrownBy(calls.get(0)::join).hasCauseInstanceOf(RaftQueueException.class);
@@ -136,7 +136,7 @@ class ClosingWhileFailingTest {
                 0,
                 1);
         await().until(() -> replica.status().role() == Role.SHUTDOWN);
-        CompletableFuture.runAsync(replica::crash).get(60, TimeUnit.SECONDS);
+        CompletableFuture.runAsync(replica::crash, Threads::startDaemon).get(60, TimeUnit.SECONDS);
         assertThat(call).isCompletedExceptionally();
     }
 
@@ -146,10 +146,12 @@ class ClosingWhileFailingTest {
         CompletableFuture<Void> call = replica.readBarrier(deadlineIn(Duration.ofHours(1)));
         blockRaftThread(replica, disk);
         try {
-            CompletableFuture.runAsync(() -> {
-                        replica.close(false, CLOSE_TIMEOUT);
-                        replica.close();
-                    })
+            CompletableFuture.runAsync(
+                            () -> {
+                                replica.close(false, CLOSE_TIMEOUT);
+                                replica.close();
+                            },
+                            Threads::startDaemon)
                     .get(20, TimeUnit.SECONDS);
             assertThatThrownBy(this::startWithoutQuorum).hasMessageContaining("in use");
         } finally {
@@ -176,16 +178,18 @@ class ClosingWhileFailingTest {
                     new Begin.AwaitJoin(),
                     ReplicasFixture.freeAddresses(1).get(0),
                     List.of());
-            CompletableFuture<?> caller = CompletableFuture.runAsync(() -> {
-                // If the Raft thread is late, this loop reaches the limit of waiting calls first.
-                Throwable failure;
-                do {
-                    failure = replica.readBarrier(deadlineIn(Duration.ofMinutes(1)))
-                            .handle((done, e) -> e)
-                            .getNow(null);
-                } while (failure == null || failure instanceof OverloadedException);
-                exceptionTypes.add(failure.getClass());
-            });
+            CompletableFuture<?> caller = CompletableFuture.runAsync(
+                    () -> {
+                        // If the Raft thread is late, this loop reaches the limit of waiting calls first.
+                        Throwable failure;
+                        do {
+                            failure = replica.readBarrier(deadlineIn(Duration.ofMinutes(1)))
+                                    .handle((done, e) -> e)
+                                    .getNow(null);
+                        } while (failure == null || failure instanceof OverloadedException);
+                        exceptionTypes.add(failure.getClass());
+                    },
+                    Threads::startDaemon);
             onRaftThread(replica, () -> {
                 throw new IllegalStateException("broken while it is called");
             });

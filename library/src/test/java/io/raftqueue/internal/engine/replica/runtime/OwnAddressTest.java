@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.base.text.HostPort;
 import io.raftqueue.internal.base.time.ManualClock;
+import io.raftqueue.simulation.Threads;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
@@ -30,7 +31,7 @@ class OwnAddressTest {
 
     @Test
     void aNameThatAppearsLateIsAwaited() throws Exception {
-        var resolved = CompletableFuture.supplyAsync(() -> own.await(new HostPort("app1", 3001)));
+        var resolved = CompletableFuture.supplyAsync(() -> own.await(new HostPort("app1", 3001)), Threads::startDaemon);
         clock.awaitDeadlineIn(RETRY);
 
         publish("app1", "192.0.2.1");
@@ -41,7 +42,7 @@ class OwnAddressTest {
 
     @Test
     void anUnknownNameIsGivenUpAfterTenSeconds() throws Exception {
-        var resolved = CompletableFuture.supplyAsync(() -> own.await(new HostPort("app1", 3001)));
+        var resolved = CompletableFuture.supplyAsync(() -> own.await(new HostPort("app1", 3001)), Threads::startDaemon);
 
         for (int i = 0; i < 20; i++) {
             clock.advanceToDeadlineIn(RETRY);
