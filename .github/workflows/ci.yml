@@ -107,6 +107,7 @@ jobs:
         with:
           distribution: temurin
           java-version: "25"
+      - uses: ./.github/actions/maven
       - name: Build the jar
         run: mvn -B -ntp -DskipTests package
       - name: Run the demo

@@ -33,6 +33,7 @@ jobs:
           server-password: CENTRAL_PASSWORD
           gpg-private-key: ${{ secrets.GPG_PRIVATE_KEY }}
           gpg-passphrase: MAVEN_GPG_PASSPHRASE
+      - uses: ./.github/actions/maven
       - name: Compare the tag with the version
         run: grep -q "<version>${GITHUB_REF_NAME#v}</version>" pom.xml
       - name: Upload to Maven Central
@@ -56,6 +57,7 @@ jobs:
         with:
           distribution: temurin
           java-version: "25"
+      - uses: ./.github/actions/maven
       - name: Build queue.jar
         run: mvn -B -ntp -DskipTests -pl server-launcher -am package
       - name: Publish it with its checksum
