@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The known defects of jgroups-raft 1.1.4, each with a reproduction and with tests showing that RaftQueue does not have
+ * The known defects of jgroups-raft 1.1.6, each with a reproduction and with tests showing that RaftQueue does not have
  * it.
  */
 final class EngineTable {
@@ -74,19 +74,11 @@ final class EngineTable {
                         "E7",
                         "a member with a higher term is left behind",
                         StockElections::memberWithHigherTermIsLeftBehind),
-                new Row(
-                        "E8",
-                        "learners and non-members count toward a majority",
-                        StockElections::nonVotersCountTowardAMajority),
                 new Row("E9", "an isolated leader leads for 40 s", StockElections::anIsolatedLeaderLeadsFor40S),
                 new Row(
                         "E10",
                         "the majority size is stale after a snapshot",
                         StockElections::majorityIsStaleAfterASnapshot),
-                new Row(
-                        "E11",
-                        "a learner raises the term without bound",
-                        StockElections::learnerRaisesTheTermWithoutBound),
                 new Row("E12", "two clusters merge and keep two leaders", StockElections::twoClustersMergeTwoLeaders),
                 new Row(
                         "E13",

@@ -22,7 +22,7 @@ class EngineTableTest {
     @Test
     void jgroupsRaftHasEveryDefectAndRaftQueueHasNone(@TempDir Path directory) throws Exception {
         StringBuilder table =
-                new StringBuilder("\n| row | defect | stock jgroups-raft 1.1.4 | RaftQueue |\n|---|---|---|---|\n");
+                new StringBuilder("\n| row | defect | stock jgroups-raft 1.1.6 | RaftQueue |\n|---|---|---|---|\n");
         for (EngineTable.Row row : EngineTable.rows()) {
             table.append("| ").append(row.id()).append(" | ").append(row.defect());
             table.append(" | ").append(runOnStock(row, directory.resolve(row.id())));

@@ -72,13 +72,13 @@ class StockCampaignTest {
 
     @Test
     void jgroupsRaftViolatesSafetyWithReads() throws Exception {
-        assertThat(run("jgroups-raft 1.1.4", true, seed -> new StockCluster(3)).broken)
+        assertThat(run("jgroups-raft 1.1.6", true, seed -> new StockCluster(3)).broken)
                 .isPositive();
     }
 
     @Test
     void jgroupsRaftViolatesSafetyWithWritesOnly() throws Exception {
-        assertThat(run("jgroups-raft 1.1.4", false, seed -> new StockCluster(3)).broken)
+        assertThat(run("jgroups-raft 1.1.6", false, seed -> new StockCluster(3)).broken)
                 .isPositive();
     }
 

@@ -82,10 +82,6 @@ final class StockElection extends ELECTION2 {
         responded = getVotes().size() > 0;
     }
 
-    boolean hasMajority() {
-        return isMajorityAvailable();
-    }
-
     /** Delivers a vote request. */
     void receiveVoteRequest(Address candidate, long term) {
         up(new EmptyMessage(null).setSrc(candidate).putHeader(ELECTION_ID, new VoteRequest(term)));

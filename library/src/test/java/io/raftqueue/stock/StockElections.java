@@ -12,7 +12,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.jgroups.Address;
 import org.jgroups.Message;
 import org.jgroups.ObjectMessage;
 import org.jgroups.View;
@@ -190,16 +189,6 @@ final class StockElections {
         return "a message from an old term is silently dropped: that member never receives entries again";
     }
 
-    static String nonVotersCountTowardAMajority(Path directory) throws Exception {
-        StockServer a = new StockServer("a", MEMBERS);
-        Address learner = StockServer.address("learner");
-        Address nonMember = StockServer.address("stranger");
-        a.installView(View.create(learner, 1, A, learner, nonMember));
-
-        assertThat(a.election.hasMajority()).isTrue();
-        return "a view with one of three members, a learner and a non-member counts as a majority";
-    }
-
     static String anIsolatedLeaderLeadsFor40S(Path directory) throws Exception {
         try (InputStream raftXml = RAFT.class.getResourceAsStream("/raft.xml")) {
             assertThat(new String(raftXml.readAllBytes(), StandardCharsets.UTF_8))
@@ -221,27 +210,6 @@ final class StockElections {
         assertThat(a.commitIndex()).isEqualTo(1);
         return "after restoring three members from a snapshot it committed alone: its majority is still "
                 + a.majority();
-    }
-
-    static String learnerRaisesTheTermWithoutBound(Path directory) throws Exception {
-        StockServer learner = new StockServer("learner");
-        learner.installView(View.create(learner.getAddress(), 1, learner.getAddress()));
-        learner.deliverTo(learner);
-        learner.deliverTo(learner); // it responds to its own pre-vote
-        assertThat(learner.election.isVotingThreadRunning()).isTrue();
-
-        for (int turn = 0; turn < 1000; turn++) {
-            learner.election.vote();
-            learner.deliverTo(learner);
-        }
-
-        assertThat(learner.election.isVotingThreadRunning()).isTrue();
-        assertThat(learner.currentTerm()).isEqualTo(1000);
-        StockServer a = new StockServer("a", MEMBERS).leads(1);
-        a.receiveVoteRequest(learner.getAddress(), learner.currentTerm());
-        assertThat(a.isLeader()).isFalse();
-        return "a learner without members raised its term to 1,000 in 1,000 rounds without backoff, and deposed "
-                + "a leader";
     }
 
     static String twoClustersMergeTwoLeaders(Path directory) throws Exception {

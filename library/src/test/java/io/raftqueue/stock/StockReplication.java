@@ -15,7 +15,7 @@ import org.jgroups.protocols.MFC;
 import org.jgroups.stack.Protocol;
 
 /**
- * Reproduces rows C1 to C11 on jgroups-raft 1.1.4. Each method passes if the defect occurs, and describes it. If one
+ * Reproduces rows C1 to C11 on jgroups-raft 1.1.6. Each method passes if the defect occurs, and describes it. If one
  * fails, the defect has been fixed and its row can be removed.
  */
 final class StockReplication {
