@@ -12,13 +12,13 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Runs the same random schedules on jgroups-raft and RaftQueue. {@code -Dstock.schedules=10000} runs more, and
- * {@code -Dstock.seed=} sets the first seed. With writes only, jgroups-raft fails about one schedule in a
+ * {@code -Dstock.seed=} sets the first seed. With writes only, jgroups-raft fails about one schedule in two
  * thousand, so the default seed is close to a failing one.
  */
 @Tag("stock")
 class StockCampaignTest {
     private static final int SCHEDULES = Integer.getInteger("stock.schedules", 300);
-    private static final long FIRST_SEED = Long.getLong("stock.seed", 501);
+    private static final long FIRST_SEED = Long.getLong("stock.seed", 401);
 
     /** The aggregate results of many schedules. */
     private static final class Campaign {
