@@ -93,7 +93,7 @@ public final class MySqlServer implements AutoCloseable {
 
     String url(Product driver, String user) {
         return (driver == Product.MARIADB ? "jdbc:mariadb" : "jdbc:mysql") + "://127.0.0.1:" + port + "/test?user="
-                + user + (driver == Product.MARIADB ? "" : "&sslMode=DISABLED");
+                + user + (driver == Product.MARIADB ? "&sslMode=disable" : "&sslMode=DISABLED");
     }
 
     /** Runs statements with all privileges, each on a connection of its own. */
