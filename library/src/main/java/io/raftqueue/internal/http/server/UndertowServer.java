@@ -8,7 +8,6 @@ import io.raftqueue.internal.http.auth.AccessControl;
 import io.raftqueue.internal.http.auth.CsrfFilter;
 import io.undertow.UndertowOptions;
 import io.undertow.connector.ByteBufferPool;
-import io.undertow.server.DefaultByteBufferPool;
 import io.undertow.server.protocol.http.HttpOpenListener;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -100,7 +99,7 @@ public record UndertowServer(
         XnioWorker worker = null;
         try {
             worker = newWorker();
-            ByteBufferPool buffers = new DefaultByteBufferPool(true, BUFFER_BYTES, -1, 4);
+            ByteBufferPool buffers = DirectBuffers.newPool(BUFFER_BYTES);
             var listener = new HttpOpenListener(buffers, SERVER);
             var inFlight = new InFlightRequests(limits);
             ConnectionLimiter connections = inFlight.connections;
