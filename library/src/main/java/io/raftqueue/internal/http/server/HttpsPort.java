@@ -5,6 +5,7 @@ import io.raftqueue.internal.base.tls.NodeTls;
 import io.undertow.connector.ByteBufferPool;
 import io.undertow.connector.PooledByteBuffer;
 import io.undertow.protocols.ssl.UndertowXnioSsl;
+import io.undertow.server.DefaultByteBufferPool;
 import io.undertow.server.HttpServerExchange;
 import io.undertow.server.protocol.http.HttpOpenListener;
 import io.undertow.server.protocol.http.HttpServerConnection;
@@ -48,7 +49,7 @@ final class HttpsPort {
     private final NodeTls tls;
     private final HttpOpenListener listener;
     private final ConnectionLimiter connections;
-    private final ByteBufferPool buffers = DirectBuffers.newPool(BUFFER_BYTES);
+    private final ByteBufferPool buffers = new DefaultByteBufferPool(true, BUFFER_BYTES, -1, 4);
 
     /** Runs the CPU-intensive handshake tasks, which on an I/O thread would delay all other clients. */
     private final ThreadPoolExecutor handshakes = new ThreadPoolExecutor(

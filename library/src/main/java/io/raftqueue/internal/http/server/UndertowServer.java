@@ -8,6 +8,7 @@ import io.raftqueue.internal.http.auth.AccessControl;
 import io.raftqueue.internal.http.auth.CsrfFilter;
 import io.undertow.UndertowOptions;
 import io.undertow.connector.ByteBufferPool;
+import io.undertow.server.DefaultByteBufferPool;
 import io.undertow.server.protocol.http.HttpOpenListener;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -99,7 +100,7 @@ public record UndertowServer(
         XnioWorker worker = null;
         try {
             worker = newWorker();
-            ByteBufferPool buffers = DirectBuffers.newPool(BUFFER_BYTES);
+            ByteBufferPool buffers = new DefaultByteBufferPool(true, BUFFER_BYTES, -1, 4);
             var listener = new HttpOpenListener(buffers, SERVER);
             var inFlight = new InFlightRequests(limits);
             ConnectionLimiter connections = inFlight.connections;
