@@ -21,6 +21,7 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -91,7 +92,9 @@ class SmallHeapIT extends ProcessFixture {
     @Test
     @Tag("slow")
     void slowReadersNeitherExhaustMemoryNorLoseMessages() throws Exception {
-        NodeProcess node = processes.startSingleNode(Launch.plain().withJvmFlags("-Xmx128m"));
+        // The shipped options allow Undertow to free the readers' buffers without a warning of the JVM.
+        String shipped = "@" + Path.of("dist/jit.options").toAbsolutePath();
+        NodeProcess node = processes.startSingleNode(Launch.plain().withJvmFlags(shipped, "-Xmx128m"));
         for (int i = 0; i < LARGE_MESSAGES; i++) {
             assertStatus(201, node.post("/queues/large/messages", "é".repeat(500_000)));
         }
