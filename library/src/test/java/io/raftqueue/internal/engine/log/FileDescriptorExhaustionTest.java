@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.raftqueue.internal.engine.log.disk.NioDirectory;
 import io.raftqueue.simulation.ChildJvm;
-import io.raftqueue.simulation.Threads;
 import java.io.FileInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -79,8 +78,7 @@ class FileDescriptorExhaustionTest {
                 throw new IllegalStateException("the entry was rejected but written");
             }
             Thread reader = Thread.currentThread();
-            CompletableFuture<Void> later =
-                    CompletableFuture.runAsync(() -> releaseDescriptors(openFiles, reader), Threads::startDaemon);
+            CompletableFuture<Void> later = CompletableFuture.runAsync(() -> releaseDescriptors(openFiles, reader));
             model.checkBodies("old messages");
             later.join();
             work(model);
