@@ -78,7 +78,7 @@ class ScriptIT {
         assertThat(node.output())
                 .contains(DistFiles.file("jit.options")
                         .lines()
-                        .filter(line -> line.startsWith("-"))
+                        .filter(line -> line.startsWith("-XX:")) // the JVM prints no other options
                         .toList())
                 .contains("-jmx needs -tls");
     }
