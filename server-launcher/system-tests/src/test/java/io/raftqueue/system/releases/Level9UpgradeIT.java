@@ -20,10 +20,12 @@ import io.raftqueue.server.client.NodeClient.Response;
 import io.raftqueue.system.harness.NodeProcess;
 import io.raftqueue.system.harness.ReleasedJars;
 import java.io.IOException;
+import java.lang.reflect.Field;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
@@ -216,6 +218,7 @@ class Level9UpgradeIT extends ReleaseFixture {
             try (RaftQueueClient client = ReleasedClient.open(args)) {
                 RaftQueue<String> events = client.queue("events", String.class);
                 RaftQueue<String> other = client.queue("other", String.class);
+                suspendStatsRefresh(client, "events", "other");
                 events.send("one");
                 events.sendAll(List.of("two", "three"));
                 client.sendAtomically(sends -> sends.send(other, "beside").send(events, "four"));
@@ -226,6 +229,22 @@ class Level9UpgradeIT extends ReleaseFixture {
                         client.sendAtomically(sends -> sends.send(other, "lost").send(events, "five")));
                 printRefusal(() -> events.send("x".repeat(200)));
             }
+        }
+
+        /**
+         * This release quotes the status line of its latest response in a refusal. A background refresh of the stats can
+         * replace that line first, so the queues are marked as being refreshed already.
+         */
+        @SuppressWarnings("unchecked")
+        private static void suspendStatsRefresh(RaftQueueClient client, String... queues)
+                throws ReflectiveOperationException {
+            ((Set<String>) field(field(client, "replica"), "refreshing")).addAll(List.of(queues));
+        }
+
+        private static Object field(Object owner, String name) throws ReflectiveOperationException {
+            Field field = owner.getClass().getDeclaredField(name);
+            field.setAccessible(true);
+            return field.get(owner);
         }
 
         private static void printRefusal(Runnable send) {
