@@ -60,6 +60,9 @@ final class CommittedHistory {
 
     long configurationIndex;
 
+    /** The configuration that the newest committed one has replaced. */
+    Configuration previousConfiguration;
+
     /** Notified of each applied entry and the results of its commands. */
     interface ApplyListener {
         void applied(long index, long time, CommandBatch batch, List<Result> results);
@@ -148,6 +151,7 @@ final class CommittedHistory {
             Configuration next = Applier.applyInternal(e, state);
             if (next != null) {
                 configurations++;
+                previousConfiguration = configuration;
                 configuration = next;
                 configurationIndex = e.index();
             }

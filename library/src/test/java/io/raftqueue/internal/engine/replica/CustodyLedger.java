@@ -1,5 +1,6 @@
 package io.raftqueue.internal.engine.replica;
 
+import io.raftqueue.internal.engine.consensus.Configuration;
 import io.raftqueue.internal.engine.consensus.Member;
 import io.raftqueue.internal.engine.log.LogDamage;
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
@@ -351,7 +352,11 @@ final class CustodyLedger {
         List<SimulatedMember> suppliers =
                 members.stream().filter(m -> !m.retired).toList();
         for (SimulatedMember m : nodes.members) {
-            if (m.leads() && m != nodes.servingLeader() && view(m).hasDamage()) {
+            if (m.leads()
+                    && !m.paused
+                    && m != nodes.servingLeader()
+                    && view(m).hasDamage()
+                    && !canCommitWithoutRepair(m)) {
                 BitSet lacking = (BitSet) live.markers().clone();
                 lacking.andNot(view(m).clean());
                 boolean needsOnlyApplied =
@@ -361,6 +366,19 @@ final class CustodyLedger {
             }
         }
         return false;
+    }
+
+    /** Whether a working majority lacks at most the entry that this leader has appended at its election. */
+    private boolean canCommitWithoutRepair(SimulatedMember leader) {
+        MemberLedger ledger = nodes.oracle.members;
+        Configuration own = leader.core.consensus.configuration();
+        long previous = leader.core.log.lastIndex() - 1;
+        long term = leader.core.log.termAt(previous);
+        long complete = ledger.owners(own.voters()).stream()
+                .filter(m -> ledger.works(m) && ledger.areConnected(leader, m) && m.core.log.termAt(previous) == term)
+                .count();
+        boolean hasAppliedTheRest = leader.compared == previous && term != -1 && term < leader.core.consensus.term();
+        return ledger.works(leader) && hasAppliedTheRest && complete >= own.majority();
     }
 
     private BitSet withoutCleanCopy(Collection<SimulatedMember> holders, ToLongFunction<SimulatedMember> commitIndex) {

@@ -105,9 +105,10 @@ final class IdleClusterCheck {
         }
     }
 
-    /** A mere request does not count: one for a member that is down recurs, and each is refused in the next batch. */
+    /** A leader's mere request does not count: one for a member that is down recurs, and each is refused in the next batch. */
     private static boolean isTransferring(SimulatedMember m) {
-        return m.core.transfers.isActive() && (m.core.transfers.sending() > 0 || DiskView.isReceivingSnapshot(m.disk));
+        return m.core.transfers.isActive()
+                && (!m.leads() || m.core.transfers.sending() > 0 || DiskView.isReceivingSnapshot(m.disk));
     }
 
     /** A crash leaves the segments of the entries that were not written yet. The log keeps them for later entries. */

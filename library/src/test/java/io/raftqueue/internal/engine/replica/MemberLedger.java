@@ -194,7 +194,7 @@ final class MemberLedger {
     /** Whether no voter can be elected, only because a learner has a newer log than the voter that holds its uncommitted promotion. */
     boolean isBlockedByOvertakenPromotion() {
         List<SimulatedMember> candidates =
-                instances().stream().filter(MemberLedger::campaigns).toList();
+                instances().stream().filter(this::campaigns).toList();
         return candidates.stream().noneMatch(m -> couldWin(m, voter -> !hasNewerLog(voter, m)))
                 && candidates.stream()
                         .filter(m -> m.core.consensus.configurationIndex() > nodes.committed.configurationIndex)
@@ -210,8 +210,20 @@ final class MemberLedger {
     }
 
     /** The logs decide, and not the roles, so that a voter that wrongly acts as a learner is not excused. */
-    private static boolean campaigns(SimulatedMember m) {
-        return runs(m) && isVoterInOwnLog(m) && m.core.log.hasSpaceFor(InternalEntryCodec.noOp().length);
+    private boolean campaigns(SimulatedMember m) {
+        // The log's answer about its space can narrow the excuse, but not widen it.
+        return runs(m)
+                && (isVoterInOwnLog(m) || doubtsItsDemotion(m))
+                && (hasRoom(m) || m.core.log.hasSpaceFor(InternalEntryCodec.noOp().length));
+    }
+
+    /** A former voter campaigns until it knows that the change is committed, and again after a restart. */
+    private boolean doubtsItsDemotion(SimulatedMember m) {
+        Configuration before = nodes.committed.previousConfiguration;
+        return before != null
+                && before.isVoter(m.incarnation())
+                && nodes.committed.configuration.equals(m.core.consensus.configuration())
+                && m.core.consensus.commitIndex() < nodes.committed.configurationIndex;
     }
 
     private boolean hasOvertaken(SimulatedMember learner, SimulatedMember candidate) {

@@ -97,7 +97,7 @@ final class QuietPeriod {
         return null;
     }
 
-    private void fail(String what, List<SimulatedMember> working) {
+    void fail(String what, List<SimulatedMember> working) {
         if (ledger.isBlockedByUnforeseeableFailure()) {
             oracle.excuse(Excuse.PENDING_CHANGE);
         } else if (ledger.isBlockedByOvertakenPromotion()) {
@@ -127,7 +127,12 @@ final class QuietPeriod {
         long withoutSnapshot = followers.stream()
                 .filter(m -> m.core.log.lastIndex() >= leader.core.log.snapshotIndex())
                 .count();
+        Configuration own = leader.core.consensus.configuration();
+        long responding = ledger.owners(own.voters()).stream()
+                .filter(m -> m.up && !m.paused && ledger.areConnected(leader, m))
+                .count();
         return !leader.paused
+                && responding >= own.majority() // otherwise it must step down
                 && oracle.custody.view(leader).hasDamage()
                 && withoutSnapshot < followers.size()
                 && withoutSnapshot + 1 < nodes.committed.configuration.majority()
