@@ -10,6 +10,7 @@ final class Administrator {
     private final SimulatedCluster cluster;
     private final RandomGenerator random;
     private boolean wipedOnce;
+    private long wipedTerm;
 
     Administrator(SimulatedCluster cluster, RandomGenerator random) {
         this.cluster = cluster;
@@ -47,8 +48,10 @@ final class Administrator {
             if (cluster.slotOf(m.incarnation()) < 0) {
                 lost = m;
             } else if (!m.voter()) {
-                choices.add(c.with(m.asVoter()));
-                choices.add(c.with(m.asVoter()));
+                if (mayPromote(leader)) {
+                    choices.add(c.with(m.asVoter()));
+                    choices.add(c.with(m.asVoter()));
+                }
                 choices.add(c.without(m.incarnation()));
             }
         }
@@ -74,6 +77,14 @@ final class Administrator {
     }
 
     /**
+     * The wiped server may have led a later term, and given the learner a newer log. The promotion would then block all
+     * elections, which is a limit in design-membership.md.
+     */
+    private boolean mayPromote(SimulatedServer leader) {
+        return leader.consensus.term() >= wipedTerm;
+    }
+
+    /**
      * Wipes one data directory, but only if all servers have the same committed configuration and it tolerates the
      * loss.
      */
@@ -94,6 +105,7 @@ final class Administrator {
             }
         }
         wipedOnce = true;
+        wipedTerm = victim.consensus.term();
         cluster.network.dropAllTo(victim.slot);
         cluster.wipe(victim);
         return true;
