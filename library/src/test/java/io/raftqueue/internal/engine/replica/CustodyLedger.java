@@ -3,6 +3,7 @@ package io.raftqueue.internal.engine.replica;
 import io.raftqueue.internal.engine.consensus.Configuration;
 import io.raftqueue.internal.engine.consensus.Member;
 import io.raftqueue.internal.engine.log.LogDamage;
+import io.raftqueue.internal.engine.log.disk.ReadFaults;
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
 import io.raftqueue.internal.engine.net.PeerMessage;
 import io.raftqueue.internal.engine.net.PeerMessage.SpaceReport;
@@ -15,6 +16,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -341,7 +343,21 @@ final class CustodyLedger {
 
     /** Returns the live bodies of which none of these members has a clean copy that it knows to be committed. */
     BitSet withoutCleanCopy(Collection<SimulatedMember> holders) {
-        return withoutCleanCopy(holders, m -> account(m).known);
+        return withoutCopy(holders, m -> view(m).clean(), m -> account(m).known);
+    }
+
+    /** Like {@link #withoutCleanCopy}, but a copy does not count while the reads of its file keep failing. */
+    BitSet withoutReadableCopy(Collection<SimulatedMember> holders) {
+        return withoutCopy(holders, this::readable, m -> account(m).known);
+    }
+
+    private BitSet readable(SimulatedMember m) {
+        BitSet bodies = (BitSet) view(m).clean().clone();
+        ReadFaults faults = m.disk.readFaults();
+        m.disk.durableFiles().stream()
+                .filter(file -> faults.keepsFailing(file.name()) || faults.keepsFailing(DiskView.indexOf(file.name())))
+                .forEach(file -> bodies.andNot(file.markers()));
+        return bodies;
     }
 
     /**
@@ -358,11 +374,11 @@ final class CustodyLedger {
                     && view(m).hasDamage()
                     && !canCommitWithoutRepair(m)) {
                 BitSet lacking = (BitSet) live.markers().clone();
-                lacking.andNot(view(m).clean());
+                lacking.andNot(readable(m));
                 boolean needsOnlyApplied =
                         !lacking.isEmpty() && lacking.stream().allMatch(i -> live.lastIndex(i) <= m.compared);
                 return (m.compared < nodes.committed.size() && !needsOnlyApplied)
-                        || lacking.intersects(withoutCleanCopy(suppliers, supplier -> supplier.compared));
+                        || lacking.intersects(withoutCopy(suppliers, this::readable, supplier -> supplier.compared));
             }
         }
         return false;
@@ -381,13 +397,16 @@ final class CustodyLedger {
         return ledger.works(leader) && hasAppliedTheRest && complete >= own.majority();
     }
 
-    private BitSet withoutCleanCopy(Collection<SimulatedMember> holders, ToLongFunction<SimulatedMember> commitIndex) {
+    private BitSet withoutCopy(
+            Collection<SimulatedMember> holders,
+            Function<SimulatedMember, BitSet> copies,
+            ToLongFunction<SimulatedMember> commitIndex) {
         BitSet missing = (BitSet) live.markers().clone();
         for (SimulatedMember m : holders) {
-            BitSet clean = view(m).clean();
+            BitSet held = copies.apply(m);
             long known = commitIndex.applyAsLong(m);
             for (int i = missing.nextSetBit(0); i >= 0; i = missing.nextSetBit(i + 1)) {
-                if (clean.get(i) && live.lastIndex(i) <= known) {
+                if (held.get(i) && live.lastIndex(i) <= known) {
                     missing.clear(i);
                 }
             }

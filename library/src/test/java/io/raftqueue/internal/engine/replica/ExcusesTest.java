@@ -7,6 +7,7 @@ import io.raftqueue.internal.engine.consensus.RaftMessage;
 import io.raftqueue.internal.engine.consensus.RaftMessage.AppendRequest;
 import io.raftqueue.internal.engine.consensus.RaftMessage.PreVoteRequest;
 import io.raftqueue.internal.engine.log.disk.DiskFullException;
+import io.raftqueue.internal.engine.log.disk.ReadFaults;
 import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
 import io.raftqueue.internal.engine.net.PeerMessage;
 import io.raftqueue.internal.engine.net.PeerMessage.SnapshotChunk;
@@ -17,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Scripts states that only a defect could prolong, and checks that the simulation does not accept them. */
+/** Scripts states on both sides of a documented limit, and checks that the simulation excuses only the limit. */
 @Tag("deterministic")
 class ExcusesTest {
     private final SimulatedNodes nodes = new SimulatedNodes(1);
@@ -116,7 +117,34 @@ class ExcusesTest {
         List<SimulatedMember> working = oracle.members.workingVoters(nodes.committed.configuration);
         assertThat(working).containsExactlyInAnyOrder(b, c, d);
 
-        new QuietPeriod(nodes, new NodeTraffic(nodes)).fail("no send succeeds", working);
+        new QuietPeriod(nodes, new NodeTraffic(nodes)).fail("no send succeeds", working, true);
+
+        assertStuck();
+    }
+
+    @Test
+    void aLastingReadErrorOnTheOnlyReachableCopyIsExcused() {
+        start(3);
+        nodes.crash(b, false);
+        send(40);
+        nodes.crash(c, false);
+        failReadsOfOldestBody(a);
+        nodes.start(b);
+
+        new QuietPeriod(nodes, new NodeTraffic(nodes)).fail("no send succeeds", List.of(a, b), true);
+
+        assertThat(nodes.violations).isEmpty();
+        assertThat(nodes.coverage).filteredOn(Excuse.class::isInstance).containsExactly(Excuse.COPIES_UNREACHABLE);
+    }
+
+    @Test
+    void aLastingReadErrorBesideAReachableCopyIsNotExcused() {
+        start(3);
+        send(40);
+        nodes.crash(c, false);
+        failReadsOfOldestBody(a);
+
+        new QuietPeriod(nodes, new NodeTraffic(nodes)).fail("no send succeeds", List.of(a, b), true);
 
         assertStuck();
     }
@@ -209,14 +237,23 @@ class ExcusesTest {
     }
 
     private void damageOldestBody(SimulatedMember m) {
-        String file = m.disk.names().stream()
+        String file = fileOfOldestBody(m);
+        int at = m.disk.markerPositions(file).keySet().iterator().next() - 1;
+        assertThat(oracle.custody.tryDamage(m, file, at, 0xFF, () -> true)).isTrue();
+    }
+
+    private void failReadsOfOldestBody(SimulatedMember m) {
+        m.disk.readFaults().fail(ReadFaults.Operation.READ, fileOfOldestBody(m));
+        oracle.onReadFault(m);
+    }
+
+    private static String fileOfOldestBody(SimulatedMember m) {
+        return m.disk.names().stream()
                 .filter(name ->
                         name.endsWith(".seg") && !m.disk.markerPositions(name).isEmpty())
                 .sorted()
                 .findFirst()
                 .orElseThrow();
-        int at = m.disk.markerPositions(file).keySet().iterator().next() - 1;
-        assertThat(oracle.custody.tryDamage(m, file, at, 0xFF, () -> true)).isTrue();
     }
 
     private void assertStuck() {

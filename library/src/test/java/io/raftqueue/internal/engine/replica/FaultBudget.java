@@ -70,9 +70,17 @@ final class FaultBudget {
 
     /** Whether these members of the committed configuration have a clean copy of every live body. */
     boolean hasCopies(Predicate<SimulatedMember> counts) {
-        return custody.withoutCleanCopy(members.owners(nodes.committed.configuration.members()).stream()
-                        .filter(counts)
-                        .toList())
-                .isEmpty();
+        return custody.withoutCleanCopy(committedMembers(counts)).isEmpty();
+    }
+
+    /** Whether they can also read those copies while the present faults last. */
+    boolean canReadCopies(Predicate<SimulatedMember> counts) {
+        return custody.withoutReadableCopy(committedMembers(counts)).isEmpty();
+    }
+
+    private List<SimulatedMember> committedMembers(Predicate<SimulatedMember> counts) {
+        return members.owners(nodes.committed.configuration.members()).stream()
+                .filter(counts)
+                .toList();
     }
 }

@@ -28,7 +28,6 @@ final class QuietPeriod {
     private long sendOwedSince;
 
     private long swapOwedSince;
-    private boolean besideRepair;
 
     QuietPeriod(SimulatedNodes nodes, NodeTraffic traffic) {
         this.nodes = nodes;
@@ -46,6 +45,7 @@ final class QuietPeriod {
         sendOwedSince = start;
         swapOwedSince = start;
         boolean open = true;
+        boolean besideRepair = false;
         while ((nodes.now < minEnd || open) && nodes.now - start < MAX_NANOS && nodes.violations.isEmpty()) {
             Configuration committed = nodes.committed.configuration;
             List<SimulatedMember> working = ledger.workingVoters(committed);
@@ -57,10 +57,10 @@ final class QuietPeriod {
             Member lost = majority ? replaceableVoter(committed, working) : null;
             swapOwedSince = lost == null ? nodes.now : swapOwedSince;
             if (nodes.now - sendOwedSince > (besideRepair ? SEND_BESIDE_REPAIR_NANOS : SEND_NANOS)) {
-                fail("no send succeeds", working);
+                fail("no send succeeds", working, besideRepair);
                 return;
             } else if (nodes.now - swapOwedSince > SWAP_NANOS) {
-                fail("no standby replaces " + lost.id(), working);
+                fail("no standby replaces " + lost.id(), working, besideRepair);
                 return;
             }
             if (traffic.servedAt() > start
@@ -97,12 +97,12 @@ final class QuietPeriod {
         return null;
     }
 
-    void fail(String what, List<SimulatedMember> working) {
+    void fail(String what, List<SimulatedMember> working, boolean besideRepair) {
         if (ledger.isBlockedByUnforeseeableFailure()) {
             oracle.excuse(Excuse.PENDING_CHANGE);
         } else if (ledger.isBlockedByOvertakenPromotion()) {
             oracle.excuse(Excuse.OVERTAKEN_PROMOTION);
-        } else if (besideRepair && !oracle.budget.hasCopies(m -> reaches(m, working))) {
+        } else if (besideRepair && !oracle.budget.canReadCopies(m -> reaches(m, working))) {
             oracle.excuse(oracle.budget.hasCopies(m -> true) ? Excuse.COPIES_UNREACHABLE : Excuse.LAST_COPY);
         } else if (nodes.members.stream().anyMatch(m -> m.leads() && cannotRepairForFollower(m, working))) {
             oracle.excuse(Excuse.COPIES_UNREACHABLE);
@@ -136,7 +136,7 @@ final class QuietPeriod {
                 && oracle.custody.view(leader).hasDamage()
                 && withoutSnapshot < followers.size()
                 && withoutSnapshot + 1 < nodes.committed.configuration.majority()
-                && !oracle.budget.hasCopies(m -> m == leader || reaches(m, List.of(leader)));
+                && !oracle.budget.canReadCopies(m -> m == leader || reaches(m, List.of(leader)));
     }
 
     /** Whether these members could commit the leader's entries without its disk. */

@@ -76,6 +76,11 @@ public final class ReadFaults {
         failingFile = file;
     }
 
+    /** Whether some operation fails on the file until {@link #end}. */
+    public boolean keepsFailing(String file) {
+        return failingOperation != null && file.equals(failingFile);
+    }
+
     /** Moves the file away, until {@link #end}. */
     public void hide(String file) {
         unhide = disk.moveAway(file);
