@@ -355,6 +355,7 @@ final class CustodyLedger {
         BitSet bodies = (BitSet) view(m).clean().clone();
         ReadFaults faults = m.disk.readFaults();
         m.disk.durableFiles().stream()
+                .filter(file -> file.name().endsWith(".seg"))
                 .filter(file -> faults.keepsFailing(file.name()) || faults.keepsFailing(DiskView.indexOf(file.name())))
                 .forEach(file -> bodies.andNot(file.markers()));
         return bodies;

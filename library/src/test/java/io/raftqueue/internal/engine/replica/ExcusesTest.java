@@ -149,6 +149,52 @@ class ExcusesTest {
         assertStuck();
     }
 
+    /** The lost chunks stand for any defect that stalls a transfer. The leader can read every body. */
+    @Test
+    void aLastingErrorOnTheSnapshotAloneIsNotExcused() {
+        start(3);
+        nodes.crash(b, false);
+        send(40);
+        var unused = a.core.snapshots.take();
+        scenario.advance(5);
+        nodes.crash(c, false);
+        failLastingly(a, ReadFaults.Operation.SIZE, "snapshot-%012d.snap".formatted(a.core.log.snapshotIndex()));
+        nodes.start(b);
+        nodes.interceptor = envelope ->
+                envelope.message() instanceof SnapshotChunk || raft(envelope.message()) instanceof AppendRequest
+                        ? null
+                        : envelope;
+        var traffic = new NodeTraffic(nodes);
+
+        new QuietPeriod(nodes, traffic).run(2_000);
+
+        assertThat(traffic.servedAt()).isNegative();
+        if (nodes.violations.isEmpty()) {
+            nodes.interceptor = envelope -> envelope;
+            assertThat(traffic.within(40_000, () -> traffic.servedAt() > 0)).isTrue();
+        }
+        assertThat(nodes.coverage).filteredOn(Excuse.class::isInstance).isEmpty();
+    }
+
+    /** No voter lags, so no send needs an old body. */
+    @Test
+    void readErrorsOnVotersThatHaveTheWholeLogAreNotExcused() {
+        start(3);
+        send(40);
+        nodes.crash(c, false);
+        failReadsOfOldestBody(a);
+        failReadsOfOldestBody(b);
+        var traffic = new NodeTraffic(nodes);
+        var period = new QuietPeriod(nodes, traffic);
+        period.run(20_000);
+        assertThat(nodes.now - traffic.servedAt()).isLessThan(2_000 * SimulatedNodes.MILLI);
+        assertThat(nodes.coverage).filteredOn(Excuse.class::isInstance).isEmpty();
+
+        period.fail("no send succeeds", List.of(a, b), true);
+
+        assertStuck();
+    }
+
     @Test
     void anOvertakenPromotionIsExcused() {
         overtakePromotion();
@@ -243,7 +289,12 @@ class ExcusesTest {
     }
 
     private void failReadsOfOldestBody(SimulatedMember m) {
-        m.disk.readFaults().fail(ReadFaults.Operation.READ, fileOfOldestBody(m));
+        failLastingly(m, ReadFaults.Operation.READ, fileOfOldestBody(m));
+    }
+
+    private void failLastingly(SimulatedMember m, ReadFaults.Operation operation, String file) {
+        m.disk.readFaults().fail(operation, file);
+        m.disk.readFaults().onFault(() -> oracle.onReadFault(m));
         oracle.onReadFault(m);
     }
 

@@ -3,6 +3,7 @@ package io.raftqueue.internal.engine.replica;
 import io.raftqueue.internal.engine.consensus.Configuration;
 import io.raftqueue.internal.engine.consensus.Member;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -102,7 +103,7 @@ final class QuietPeriod {
             oracle.excuse(Excuse.PENDING_CHANGE);
         } else if (ledger.isBlockedByOvertakenPromotion()) {
             oracle.excuse(Excuse.OVERTAKEN_PROMOTION);
-        } else if (besideRepair && !oracle.budget.canReadCopies(m -> reaches(m, working))) {
+        } else if (besideRepair && lacksCopies(m -> reaches(m, working))) {
             oracle.excuse(oracle.budget.hasCopies(m -> true) ? Excuse.COPIES_UNREACHABLE : Excuse.LAST_COPY);
         } else if (nodes.members.stream().anyMatch(m -> m.leads() && cannotRepairForFollower(m, working))) {
             oracle.excuse(Excuse.COPIES_UNREACHABLE);
@@ -117,6 +118,12 @@ final class QuietPeriod {
             nodes.reportViolation(NodeSchedule.STUCK + what + ", although "
                     + working.stream().map(m -> m.name).toList() + " work: " + nodes.describeMembers());
         }
+    }
+
+    /** Sends need no old body, so a lasting read error blocks them only through a member that has to catch up. */
+    private boolean lacksCopies(Predicate<SimulatedMember> reachable) {
+        boolean oneLags = nodes.members.stream().filter(reachable).anyMatch(m -> !oracle.custody.isCaughtUp(m));
+        return oneLags ? !oracle.budget.canReadCopies(reachable) : !oracle.budget.hasCopies(reachable);
     }
 
     /** Whether a damaged leader can commit only after it has sent its snapshot, and is cut off from the copies that this needs. */

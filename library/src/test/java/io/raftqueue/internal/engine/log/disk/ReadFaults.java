@@ -76,9 +76,9 @@ public final class ReadFaults {
         failingFile = file;
     }
 
-    /** Whether some operation fails on the file until {@link #end}. */
+    /** Whether the file cannot be opened or read until {@link #end}. */
     public boolean keepsFailing(String file) {
-        return failingOperation != null && file.equals(failingFile);
+        return (failingOperation == Operation.OPEN || failingOperation == Operation.READ) && file.equals(failingFile);
     }
 
     /** Moves the file away, until {@link #end}. */
