@@ -13,6 +13,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.function.Predicate;
@@ -23,6 +24,10 @@ import java.util.stream.Stream;
 /** Runs whole-node schedules with consecutive seeds, stops at the first failure, and reports the coverage. */
 final class NodeCampaign {
     private static final long PROGRESS_INTERVAL_NANOS = 30_000_000_000L;
+
+    /** A large schedule takes seconds, so shrinking it completely could delay the report of its failure by half an hour. */
+    private static final long MAX_SHRINK_NANOS = 60_000_000_000L;
+
     private static final OperatingSystemMXBean PROCESS =
             ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
 
@@ -201,16 +206,18 @@ final class NodeCampaign {
     void assertNoViolation() {
         System.out.println(summary());
         if (failure != null) {
-            System.out.println(explain(failure, NodeSchedule::new));
+            long deadline = System.nanoTime() + MAX_SHRINK_NANOS;
+            System.out.println(explain(failure, NodeSchedule::new, () -> System.nanoTime() - deadline < 0));
         }
         assertThat(failure).isNull();
     }
 
     /** Shrinks the failing schedule and returns its trace. */
-    static String explain(NodeSchedule.Outcome failure, LongFunction<NodeSchedule> schedule) {
+    static String explain(NodeSchedule.Outcome failure, LongFunction<NodeSchedule> schedule, BooleanSupplier hasTime) {
         BitSet skippedSteps = NodeShrinker.shrink(
                 without -> without(schedule, failure.seed(), without),
-                failure.violations().get(0));
+                failure.violations().get(0),
+                hasTime);
         NodeSchedule shortest = without(schedule, failure.seed(), skippedSteps);
         int left = NodeSchedule.STEPS - skippedSteps.cardinality();
         return "seed " + failure.seed() + ": " + failure.violations() + "\nshrunk to " + left + " of "

@@ -1,6 +1,7 @@
 package io.raftqueue.internal.engine.replica;
 
 import java.util.BitSet;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /**
@@ -13,20 +14,23 @@ final class NodeShrinker {
 
     private final Function<BitSet, NodeSchedule> schedule;
     private final String kind;
+    private final BooleanSupplier hasTime;
     private int runs;
 
-    private NodeShrinker(Function<BitSet, NodeSchedule> schedule, String kind) {
+    private NodeShrinker(Function<BitSet, NodeSchedule> schedule, String kind, BooleanSupplier hasTime) {
         this.schedule = schedule;
         this.kind = kind;
+        this.hasTime = hasTime;
     }
 
     /**
      * Returns the steps that can be skipped.
      *
      * @param schedule creates a new schedule that skips the given steps
+     * @param hasTime whether another run may begin
      */
-    static BitSet shrink(Function<BitSet, NodeSchedule> schedule, String violation) {
-        return new NodeShrinker(schedule, kind(violation)).shrink();
+    static BitSet shrink(Function<BitSet, NodeSchedule> schedule, String violation, BooleanSupplier hasTime) {
+        return new NodeShrinker(schedule, kind(violation), hasTime).shrink();
     }
 
     /** Returns the violation's prefix, because the rest of its text varies with the steps. */
@@ -37,7 +41,7 @@ final class NodeShrinker {
     private BitSet shrink() {
         BitSet skipped = new BitSet();
         for (int length = NodeSchedule.STEPS / 2; length > 0; length = next(length, skipped)) {
-            for (int from = 0; from < NodeSchedule.STEPS && runs < MAX_RUNS; from += length) {
+            for (int from = 0; from < NodeSchedule.STEPS && runs < MAX_RUNS && hasTime.getAsBoolean(); from += length) {
                 BitSet candidate = (BitSet) skipped.clone();
                 candidate.set(from, Math.min(NodeSchedule.STEPS, from + length));
                 if (candidate.cardinality() > skipped.cardinality() && fails(candidate)) {

@@ -154,8 +154,9 @@ class NodeSimulationTest {
         NodeCampaign c = mutant.campaign(FIRST_SEED, 2000);
         assertThat(c.failure).isNotNull();
 
-        List<String> lines =
-                NodeCampaign.explain(c.failure, mutant::schedule).lines().toList();
+        List<String> lines = NodeCampaign.explain(c.failure, mutant::schedule, () -> true)
+                .lines()
+                .toList();
 
         System.out.println(lines.get(0) + "\n" + lines.get(1));
         int left = Integer.parseInt(lines.get(1).replaceAll("shrunk to (\\d+) of .*", "$1"));
