@@ -1,6 +1,7 @@
 package io.raftqueue.internal.engine.replica;
 
 import io.raftqueue.internal.base.heap.MemoryLimits;
+import io.raftqueue.internal.engine.consensus.Configuration;
 import io.raftqueue.internal.engine.consensus.Consensus;
 import io.raftqueue.internal.engine.consensus.Member;
 import io.raftqueue.internal.engine.consensus.RaftRole;
@@ -57,6 +58,9 @@ final class SnapshotTransfers {
      * {@link SnapshotSchedule}.
      */
     private static final long STALLED_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    /** A voter that has stored nothing for this long is down, or has a full or hanging disk. */
+    private static final long MAX_STORE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     /** How much of a snapshot one step of measuring its size reads. */
     private static final long MEASURED_BYTES = 8 << 20;
@@ -457,7 +461,7 @@ final class SnapshotTransfers {
 
     void tick(long now) {
         space.tick(now);
-        throttle.tick(!outgoing.isEmpty(), now);
+        throttle.tick(!outgoing.isEmpty() && !commitsNeedAReceiver(now), now);
         for (Map.Entry<UUID, Outgoing> e : List.copyOf(outgoing.entrySet())) {
             Outgoing transfer = e.getValue();
             boolean removed = !membership.isPeer(e.getKey());
@@ -483,6 +487,24 @@ final class SnapshotTransfers {
         if (abandoned != null && writes == 0 && now - receivedAt >= TIMEOUT_NANOS) {
             abort(abandoned); // its leader is gone, or sends log entries instead
         }
+    }
+
+    /** Whether no majority stores entries until a voter has its snapshot. Throttling would then prolong the outage. */
+    private boolean commitsNeedAReceiver(long now) {
+        Configuration members = consensus.configuration();
+        if (members == null || consensus.role() != RaftRole.LEADER) {
+            return false;
+        }
+        int receiving = 0;
+        int storing = 0;
+        for (Member voter : members.voters()) {
+            if (outgoing.containsKey(voter.incarnation())) {
+                receiving++;
+            } else if (consensus.nanosSinceStored(voter.incarnation(), now) < MAX_STORE_NANOS) {
+                storing++;
+            }
+        }
+        return receiving > 0 && storing < members.majority();
     }
 
     /** Whether this member sends or receives a snapshot. */

@@ -58,7 +58,8 @@ final class TransferThrottle {
         timedIndex = 0;
     }
 
-    void tick(boolean transferring, long now) {
+    /** @param competing whether transfers run that commits do not have to wait for */
+    void tick(boolean competing, long now) {
         if (Math.abs(now - adjustedAt) < INTERVAL_NANOS) {
             return;
         }
@@ -66,10 +67,10 @@ final class TransferThrottle {
         long delay = samples > 0 ? totalNanos / samples : timedIndex != 0 ? now - timedSince : 0;
         // A delay that persists at the smallest window has another cause, such as larger sends.
         // It therefore becomes the usual delay.
-        if (samples > 0 && (!transferring || window == MIN_WINDOW)) {
+        if (samples > 0 && (!competing || window == MIN_WINDOW)) {
             usualNanos += (delay - usualNanos) / (usualNanos == 0 ? 1 : USUAL_INTERVALS);
         }
-        boolean suffers = transferring && delay > SLOWDOWN * usualNanos + TOLERANCE_NANOS;
+        boolean suffers = competing && delay > SLOWDOWN * usualNanos + TOLERANCE_NANOS;
         window = suffers ? Math.max(MIN_WINDOW, window / 2) : Math.min(MAX_WINDOW, window + 1);
         totalNanos = 0;
         samples = 0;
