@@ -59,9 +59,6 @@ final class SnapshotTransfers {
      */
     private static final long STALLED_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    /** A voter that has stored nothing for this long is down, or has a full or hanging disk. */
-    private static final long MAX_STORE_NANOS = TimeUnit.SECONDS.toNanos(3);
-
     /** How much of a snapshot one step of measuring its size reads. */
     private static final long MEASURED_BYTES = 8 << 20;
 
@@ -489,22 +486,25 @@ final class SnapshotTransfers {
         }
     }
 
-    /** Whether no majority stores entries until a voter has its snapshot. Throttling would then prolong the outage. */
+    /**
+     * Whether the voters that are up are no majority without a receiver. Throttling would then prolong the outage. A voter that
+     * merely stores nothing still counts, because its entries may be queued behind the chunks.
+     */
     private boolean commitsNeedAReceiver(long now) {
         Configuration members = consensus.configuration();
-        if (members == null || consensus.role() != RaftRole.LEADER) {
+        if (members == null) {
             return false;
         }
         int receiving = 0;
-        int storing = 0;
+        int others = 0;
         for (Member voter : members.voters()) {
             if (outgoing.containsKey(voter.incarnation())) {
                 receiving++;
-            } else if (consensus.nanosSinceStored(voter.incarnation(), now) < MAX_STORE_NANOS) {
-                storing++;
+            } else if (membership.health().isUp(voter.incarnation(), now)) {
+                others++;
             }
         }
-        return receiving > 0 && storing < members.majority();
+        return receiving > 0 && others < members.majority();
     }
 
     /** Whether this member sends or receives a snapshot. */

@@ -58,16 +58,11 @@ class SlowLinkScenariosTest {
         scenario.within(10 + MESSAGES * BYTES / bytesPerSecond, this::hasCaughtUp);
     }
 
-    /** The other follower is down, or responds but stores nothing. So commits are slow only until the transfer ends. */
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void transferThatCommitsWaitForIsNotThrottled(boolean otherResponds) {
+    @Test
+    void transferThatCommitsWaitForIsNotThrottled() {
         SimulatedMember other = scenario.followers().get(1);
         fallBehind();
-        scenario.network = (to, message) -> to != other || !message.isBulk();
-        if (!otherResponds) {
-            scenario.nodes.crash(other, false);
-        }
+        scenario.nodes.crash(other, false);
         scenario.nodes.network.oneWayNanos = 150 * SimulatedNodes.MILLI;
 
         var sent = scenario.submit(leader, new Command.Send("other", Bodies.zeros(1)), 600);
