@@ -2,6 +2,7 @@ package io.raftqueue.internal.engine.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.internal.engine.log.disk.SimulatedDisk;
 import io.raftqueue.internal.engine.net.PeerMessage.SnapshotChunk;
 import io.raftqueue.internal.model.command.Command;
 import java.util.LongSummaryStatistics;
@@ -11,10 +12,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A transfer that commits do not need shares the leader's uplink with the live traffic. */
+/** A transfer shares the leader's uplink with the live traffic. */
 @Tag("slow")
 class SaturatedUplinkScenariosTest {
     private static final int BYTES = 800_000;
+    private static final int WATERMARK = 64 << 20;
     private static final Command SMALL_SEND = new Command.Send("other", Bodies.zeros(100));
 
     private NodeScenario scenario;
@@ -29,15 +31,34 @@ class SaturatedUplinkScenariosTest {
         beginTransfer(voters, 500_000);
         scenario.advance(11); // without sends, the window stays fully open
 
-        var millis = new LongSummaryStatistics();
-        long end = scenario.nodes.now + 40_000 * SimulatedNodes.MILLI;
-        while (scenario.nodes.now < end) {
-            long start = scenario.nodes.now;
-            scenario.apply(leader, SMALL_SEND, 600);
-            millis.accept((scenario.nodes.now - start) / SimulatedNodes.MILLI);
-        }
+        assertThat(meanMillis(SMALL_SEND, 40)).isLessThan(6_000); // a full window takes 8.4 s
+    }
 
-        assertThat(millis.getAverage()).isLessThan(6_000); // a full window takes 8.4 s
+    /** That voter still stores the takes that drain its disk, so their commits do not need the receiver. */
+    @Test
+    void transferIsThrottledBesideAVoterBelowTheWatermark() {
+        beginTransfer(3, 5_000_000);
+        other.disk.fillAllBut(WATERMARK / 2);
+        assertThat(other.core.log.disk().belowWatermark()).isTrue();
+
+        double millis = meanMillis(new Command.Take("other", 1), 8);
+
+        assertThat(hasCaughtUp()).isFalse();
+        assertThat(millis).isLessThan(280); // a full window takes 840 ms
+    }
+
+    @Test
+    void leaderOfFiveSurvivesAnUnthrottledTransfer() {
+        beginTransfer(5, 2_000_000);
+        meanMillis(SMALL_SEND, 3);
+        long term = leader.core.consensus.term();
+        scenario.followers().subList(1, 3).forEach(scenario.nodes::kill);
+
+        var sent = scenario.submit(leader, SMALL_SEND, 600);
+
+        scenario.within(45, sent::isDone); // the link needs 32 s for the snapshot
+        assertThat(sent).isNotCompletedExceptionally();
+        assertThat(leader.core.consensus.term()).isEqualTo(term);
     }
 
     /** The delay of the commit that waited for the voter must not become the usual delay. */
@@ -63,8 +84,23 @@ class SaturatedUplinkScenariosTest {
         assertThat(millis.getAverage()).isLessThan(200); // about 90 ms without the interruption
     }
 
+    /** Repeats the command for that many seconds, one call at a time. */
+    private double meanMillis(Command command, int seconds) {
+        var millis = new LongSummaryStatistics();
+        long end = scenario.nodes.now + seconds * 1_000 * SimulatedNodes.MILLI;
+        while (scenario.nodes.now < end) {
+            long start = scenario.nodes.now;
+            scenario.apply(leader, command, 600);
+            millis.accept((scenario.nodes.now - start) / SimulatedNodes.MILLI);
+        }
+        return millis.getAverage();
+    }
+
     private void beginTransfer(int voters, int bytesPerSecond) {
-        scenario = new NodeScenario(voters, 1 << 20);
+        var nodes = new SimulatedNodes(1);
+        nodes.logOptions = nodes.logOptions.withRetainedBytes(1 << 20).withWatermark(WATERMARK, 0.5);
+        nodes.newDisk = () -> new SimulatedDisk().capacity(1 << 30);
+        scenario = new NodeScenario(nodes, voters);
         leader = scenario.leader();
         remote = scenario.followers().get(0);
         other = scenario.followers().get(1);
