@@ -1,6 +1,7 @@
 package io.raftqueue.internal.engine.replica;
 
 import io.raftqueue.internal.base.heap.JvmHeap;
+import io.raftqueue.internal.model.command.QueueUsage;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -91,9 +92,9 @@ final class HeapForecast {
         return new IllegalStateException(advice, cause);
     }
 
-    /** A node accepts no more tracked messages once its state takes half of the heap, hence twice the state. */
+    /** A node accepts no more tracked messages once its state and the snapshot allowance take half of the heap, hence twice both. */
     private String advice(long done, long stateBytes, long others) {
-        long heap = Math.max(others + 2 * stateBytes, JvmHeap.max() / 2 * 3);
+        long heap = Math.max(others + 2 * QueueUsage.withSnapshotAllowance(stateBytes), JvmHeap.max() / 2 * 3);
         long percent = done >= end ? 100 : Math.max(1, 100 * (done - start) / (end - start));
         return "too little heap for the stored state: judging by the first " + percent
                 + " % of " + source + ", it needs about " + stateBytes / MIB + " MiB, and the whole heap has "

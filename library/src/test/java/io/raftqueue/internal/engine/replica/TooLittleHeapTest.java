@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A node whose stored state does not fit its heap says how much it needs, and starts with that much. */
+/** A node whose stored state does not fit its heap says how much it needs, and accepts sends with that much. */
 @Tag("slow")
 class TooLittleHeapTest {
     /** Each has a name, so the state takes somewhat more than the small heap. */
@@ -62,13 +62,15 @@ class TooLittleHeapTest {
                 .start();
     }
 
-    /** Starts the node, and prints the size of its queue or why it failed. */
+    /** Starts the node, sends a message that takes heap, and prints the size of its queue or why it failed. */
     public static final class Restart {
         private Restart() {}
 
         public static void main(String[] arguments) {
             try (RaftQueue<String> queue = open(Path.of(arguments[0]))) {
-                queue.send("after the restart");
+                queue.send("waits for the replay");
+                queue.send(
+                        "is admitted beside the whole state", SendOptions.none().priority(1));
                 System.out.println("delayed: " + queue.node().queues().get(0).delayed());
             } catch (NodeFailedException e) {
                 System.out.println(e.getMessage());
