@@ -165,8 +165,9 @@ class TooLittleHeapTest {
         }
         String littleGarbage = "-Xmn2m";
         int queuesMib = 27; // as measured, without the handles and MBeans
-        assertThat(neededHeap(G1, NO_EXPLICIT_GC, littleGarbage)).isGreaterThan(2 * queuesMib);
-        assertThat(neededHeap(SERIAL, EXIT, "-Xmx24m")).as("by the forecast").isGreaterThan(queuesMib);
+        int advice = 3 * queuesMib;
+        assertThat(neededHeap(G1, NO_EXPLICIT_GC, littleGarbage)).isGreaterThan(advice * 95 / 100);
+        assertThat(neededHeap(SERIAL, EXIT, "-Xmx24m")).as("by the forecast").isGreaterThan(advice / 2);
     }
 
     /** Reports 100 steps of progress while 70 % of the heap are in use. */
