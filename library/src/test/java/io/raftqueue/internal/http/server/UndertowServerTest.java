@@ -115,7 +115,7 @@ class UndertowServerTest {
                 var connection = new RawHttp(server.address())) {
             connection.write(WAITING);
 
-            await().until(() -> !log.messages().isEmpty());
+            await().until(() -> !log.causes().isEmpty());
             assertThat(log.causes()).containsExactly(missing);
         }
     }
