@@ -87,7 +87,7 @@ class SaturatedUplinkScenariosTest {
     /** Repeats the command for that many seconds, one call at a time. */
     private double meanMillis(Command command, int seconds) {
         var millis = new LongSummaryStatistics();
-        long end = scenario.nodes.now + seconds * 1_000 * SimulatedNodes.MILLI;
+        long end = scenario.nodes.now + seconds * 1_000L * SimulatedNodes.MILLI;
         while (scenario.nodes.now < end) {
             long start = scenario.nodes.now;
             scenario.apply(leader, command, 600);
