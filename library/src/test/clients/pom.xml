@@ -61,7 +61,7 @@
       <plugin>
         <groupId>org.openapitools</groupId>
         <artifactId>openapi-generator-maven-plugin</artifactId>
-        <version>7.29.0</version>
+        <version>7.27.0</version>
         <configuration>
           <inputSpec>${project.basedir}/../../../target/clients/openapi.json</inputSpec>
           <generatorName>java</generatorName>
