@@ -61,6 +61,9 @@ final class DeclaredSubscription implements Declaration {
         } else if (wanted.equals(before)) {
             handover.join();
         }
+        if (before != null && ready) { // a start that may still fail must not override a sibling that is cut off
+            Stream.of(wanted, before).distinct().forEach(each -> handover.cancelReturnsFrom(text(each)));
+        }
         topic.addSubscription(next);
         if (before == null || before.equals(wanted)) {
             LOG.info("applied {}", this);

@@ -114,6 +114,14 @@ final class DeclaredValue {
         });
     }
 
+    /**
+     * Keeps the instances of other versions from getting their value back in place of {@code actual}, because the instance that
+     * started last decides.
+     */
+    void cancelReturnsFrom(String actual) {
+        withoutFailing(() -> notes.takeMarkersStartingWith(noteForSiblings(actual, "")));
+    }
+
     /** A declaration is applied even if the queue of its notes is unavailable, such as in a cluster of an old release. */
     private void withoutFailing(Runnable exchange) {
         try {

@@ -2,6 +2,7 @@ package io.raftqueue.spring.internal.declaration;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.raftqueue.MessageState;
 import io.raftqueue.MessageStatus;
 import io.raftqueue.NotAllowedException;
 import io.raftqueue.QueueFullException;
@@ -12,6 +13,7 @@ import io.raftqueue.SendResult;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.spring.internal.support.Loggers;
 import java.time.Duration;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -34,6 +36,9 @@ final class HandoverNotes {
 
     /** Less than half of {@link #NOTE_LIFETIME}, because other versions can take a note only after its claim time. */
     static final Duration MAX_CLAIM_TIME = Duration.ofMinutes(4);
+
+    /** Far more than a queue has: a few for each value that was replaced within a day. */
+    private static final int MAX_MARKERS = 1_000;
 
     /** The text of the marker that accompanies a note during its claim time. */
     private static final String CLAIMABLE = "%s may be claimed";
@@ -126,6 +131,21 @@ final class HandoverNotes {
             LOG.debug("queue {} cannot be used", queue, e);
             refused = true;
             return 0;
+        }
+    }
+
+    /** Removes the markers whose text has this prefix. Does nothing if the token lacks the role {@code browse}. */
+    void takeMarkersStartingWith(String prefix) {
+        if (refused || !mayBrowse.get()) {
+            return;
+        }
+        try {
+            notes().inspect(EnumSet.of(MessageState.DELAYED), 0, MAX_MARKERS).stream()
+                    .map(marker -> marker.message().payload())
+                    .filter(text -> text.startsWith(prefix))
+                    .forEach(this::take);
+        } catch (NotAllowedException | IllegalArgumentException | UnsupportedOperationException e) {
+            LOG.debug("the markers in queue {} cannot be listed", queue, e);
         }
     }
 

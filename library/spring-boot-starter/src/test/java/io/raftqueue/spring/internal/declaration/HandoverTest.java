@@ -197,6 +197,26 @@ class HandoverTest extends StarterFixture {
     }
 
     @Test
+    void aSiblingDoesNotUndoARollbackThatFollowsAWidening() {
+        QueueConfigurer old = start(REFUNDING);
+        QueueConfigurer first = start(GREEN);
+        QueueConfigurer second = start(GREEN);
+        old.compare();
+        second.stopComparing();
+        stop(first);
+        assertThat(filter()).containsExactly("type=paid,refunded,shipped");
+
+        QueueConfigurer restored = start(REFUNDING);
+        compareAcrossTheClaimTime();
+        assertApplied(REFUNDING);
+
+        old.stopComparing();
+        stop(restored);
+        second.compare();
+        assertThat(filter()).containsExactly("type=paid,refunded,shipped");
+    }
+
+    @Test
     void siblingsThatStopTogetherReleaseTheirValues() {
         start(BLUE);
         List<QueueConfigurer> green = List.of(start(GREEN), start(GREEN), start(GREEN));
