@@ -10,6 +10,7 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.http.Loopback;
 import io.raftqueue.internal.base.time.Clock;
+import io.raftqueue.internal.base.time.ManualClock;
 import io.raftqueue.internal.client.http.ServerAddresses;
 import io.raftqueue.internal.member.MemberNode;
 import io.raftqueue.simulation.FaultProxy;
@@ -51,6 +52,9 @@ public final class SingleNodeFixture implements AutoCloseable {
         }
     }
 
+    /** The longest time that a client waits for more calls before it sends a request. */
+    private static final Duration CLIENT_LINGER = Duration.ofMillis(2);
+
     public final ReplicatedNode node;
     public final InMemoryReplica replica;
     private final List<HttpAdapter> servers = new ArrayList<>();
@@ -84,6 +88,10 @@ public final class SingleNodeFixture implements AutoCloseable {
     SingleNodeFixture(AccessMode mode, Clock clock, long memory, int maxMessageBytes) {
         if (mode == AccessMode.NGINX || mode == AccessMode.HAPROXY) {
             ReverseProxy.requireInstalled(); // before anything is started that would have to be closed
+        }
+        if (mode != AccessMode.MEMBER && clock instanceof ManualClock manual) {
+            // If the test advances the clock during a request, the client lingers afterwards, and a blocking call would hang.
+            manual.passWaitsUpTo(CLIENT_LINGER);
         }
         Clock nodeClock = mode == AccessMode.MEMBER ? clock : Clock.SYSTEM;
         var opened = new InMemoryReplica[1];

@@ -42,6 +42,7 @@ public final class ManualClock implements Clock {
     private long taskCount;
     private volatile long now;
     private volatile Duration skipped = Duration.ZERO;
+    private volatile long shortWaitNanos;
 
     /** Starts shortly before the overflow, to expose times that are compared without subtraction. */
     public ManualClock() {
@@ -82,6 +83,14 @@ public final class ManualClock implements Clock {
         return Duration.ofNanos(now - origin);
     }
 
+    /**
+     * Lets each {@link #awaitUntil} of at most this time advance the clock to its deadline. Tasks still wait for the test, and
+     * so do longer timeouts.
+     */
+    public void passWaitsUpTo(Duration time) {
+        shortWaitNanos = time.toNanos();
+    }
+
     /** Advances the clock, and runs each task that becomes due at its time, on this thread. */
     public void advance(Duration time) {
         long end = now + time.toNanos();
@@ -96,14 +105,20 @@ public final class ManualClock implements Clock {
                 tasks.remove();
             }
             if (tasks.isEmpty() || tasks.element().dueAt - end > 0) {
-                now = end;
+                moveTo(end);
                 return false;
             }
             next = tasks.remove();
-            now = next.dueAt - now > 0 ? next.dueAt : now;
+            moveTo(next.dueAt);
         }
         next.runAndReschedule();
         return true;
+    }
+
+    private void moveTo(long time) {
+        synchronized (tasks) {
+            now = time - now > 0 ? time : now;
+        }
     }
 
     /** Waits until a task or a timed wait is due exactly this far from now. */
@@ -143,6 +158,9 @@ public final class ManualClock implements Clock {
         pause(deadline, () -> {
             long unused = condition.awaitNanos(POLL_NANOS);
         });
+        if (deadline - now <= shortWaitNanos) {
+            moveTo(deadline);
+        }
     }
 
     @Override
