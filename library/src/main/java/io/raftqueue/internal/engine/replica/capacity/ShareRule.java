@@ -31,7 +31,8 @@ import java.util.List;
  * </pre>
  *
  * <p>A <i>small</i> user holds less than a quarter of the average, even after it has grown. A <i>tiny</i> one holds at most
- * 1/16,384 of the capacity. An overdraft counts in every tier except HALF_OF_MARGIN, so a nearly empty queue may pass the
+ * 1/16,384 of the capacity. HALF_OF_MARGIN has no overdraft. In the other tiers of tiny users, tenants do not change it: a small
+ * queue has 3/256 while it is empty, and 2/256 when it stops being tiny. So the emptiest queue is refused last, and may pass the
  * capacity by about 1 %.
  *
  * <p>Example: in a heap of 1,024 MiB, the capacity is 704 MiB and the limit for sends 512 MiB. The first queue is refused at
@@ -122,10 +123,11 @@ enum ShareRule {
      * What entitles a command to the margin.
      *
      * @param overdraft see {@link ShareRule#overdraft}
+     * @param overdraftOfQueue the overdraft that the command would have without a small tenant
      * @param queues how many queues the command grows
      */
-    record Claim(long overdraft, int queues) {
-        static final Claim NONE = new Claim(0, 1);
+    record Claim(long overdraft, long overdraftOfQueue, int queues) {
+        static final Claim NONE = new Claim(0, 0, 1);
     }
 
     private static final List<Tier> TIERS_BESIDE_RECORDS =
@@ -165,8 +167,8 @@ enum ShareRule {
             case HALF_OF_MARGIN -> held > tiny ? 0 : factor.room(held, withMargin - margin + margin / 2);
             case MARGIN_IN_STEPS ->
                 Math.min(roomIn(Tier.WHOLE_MARGIN, held, pool, claim), claim.queues * Math.max(tiny, MIN_STEP_BYTES));
-            case WHOLE_MARGIN -> held > tiny ? 0 : factor.room(held, withMargin + claim.overdraft);
-            case EARMARKED -> Math.min(factor.room(held, pool.free + claim.overdraft), tiny - held);
+            case WHOLE_MARGIN -> held > tiny ? 0 : factor.room(held, withMargin + tinyOverdraft(held, tiny, claim));
+            case EARMARKED -> Math.min(factor.room(held, pool.free + tinyOverdraft(held, tiny, claim)), tiny - held);
             case BESIDE_RECORDS ->
                 mostOf(
                         TIERS_BESIDE_RECORDS,
@@ -175,8 +177,20 @@ enum ShareRule {
                                 pool.capacity / BESIDE_RECORDS_DIVISOR,
                                 (withMargin + pool.records) / BESIDE_RECORDS_DIVISOR,
                                 0),
-                        new Claim(claim.overdraft / BESIDE_RECORDS_DIVISOR, claim.queues));
+                        new Claim(
+                                claim.overdraft / BESIDE_RECORDS_DIVISOR,
+                                claim.overdraftOfQueue / BESIDE_RECORDS_DIVISOR,
+                                claim.queues));
         };
+    }
+
+    /**
+     * Returns the overdraft of a tiny queue, which is larger the emptier it is. The factor alone would leave an empty queue only
+     * a few kilobytes when the others are refused, and one new page of their tables can take more.
+     */
+    private static long tinyOverdraft(long held, long tiny, Claim claim) {
+        double emptiness = held >= tiny ? 0 : 1 - (double) held / tiny;
+        return claim.overdraftOfQueue + (long) (claim.overdraftOfQueue * emptiness / 2);
     }
 
     /**

@@ -174,7 +174,11 @@ final class Shares {
         boolean smallQueue = ShareRule.isSmall(
                 held + more, resource.heldByAll(), usages.all().size());
         boolean smallTenant = tenant != null && ShareRule.isSmall(tenant.bytes() + more, held, tenantCount(queues));
-        return new Claim(ShareRule.overdraft(resource.occupied(), smallQueue, smallTenant), queues.size());
+        long occupied = resource.occupied();
+        return new Claim(
+                ShareRule.overdraft(occupied, smallQueue, smallTenant),
+                ShareRule.overdraft(occupied, smallQueue, false),
+                queues.size());
     }
 
     private int tenantCount(Collection<String> queues) {

@@ -84,16 +84,39 @@ class HeapMarginTest extends SmallHeapFixture {
         assertThat(rejection(sendCopies("t", 1, ofTenant("new")))).isNull();
     }
 
-    /** Leaves these bytes beside the margin of a heap of 32 MB. Labels stand for the messages of many medium queues. */
+    /** In a heap of 256 MB, a queue with its first tables is still tiny. The labels take all of the margin. */
+    @Test
+    void newTenantsOfTinyQueuesLeaveRoomForAnEmptyQueue() {
+        int queues = 600;
+        capacity = new HeapCapacity(new HeapBudget(256 << 20), new QueueUsages(() -> this.state), () -> 0);
+        IntStream.range(0, queues).forEach(queue -> apply(sendCopies("tiny" + queue, 1, ofTenant("first"))));
+        fillWithLabelsExcept(256 << 20, -3_000_000);
+
+        for (long before = -1, round = 0; before < state.appliedIndex(); round++) {
+            before = state.appliedIndex();
+            for (int queue = 0; queue < queues; queue++) {
+                applyIfAdmitted(sendCopies("tiny" + queue, 20, ofTenant("first")));
+                applyIfAdmitted(sendCopies("tiny" + queue, 1, ofTenant("new" + round)));
+            }
+        }
+
+        assertThat(rejection(keyed("idle0", 0))).isNull();
+    }
+
     private void fillWithLabelsExcept(long bytes) {
-        long heap = 32 << 20;
+        fillWithLabelsExcept(32 << 20, bytes);
+    }
+
+    /** Leaves these bytes beside the margin of the heap. Labels stand for the messages of many medium queues. */
+    private void fillWithLabelsExcept(long heap, long bytes) {
         var usages = new QueueUsages(() -> this.state);
         capacity = new HeapCapacity(new HeapBudget(heap), usages, () -> 0);
         IntStream.range(0, 12).forEach(queue -> apply(new Command.Configure("idle" + queue, 0, 0)));
         apply(new Command.Configure("q", 0, 0));
         long belowMargin = heap / 16 * 11 / 64 * 63;
+        String value = "v".repeat(QueueMetadata.MAX_VALUE_LENGTH);
         for (int label = 0; capacity.used() + usages.promisedHeap() < belowMargin - bytes; label++) {
-            var labels = Map.of("tag:" + label, "v".repeat(QueueMetadata.MAX_VALUE_LENGTH));
+            var labels = Map.of("tag:" + label, value);
             var options = new ConfigureOptions(ConfigureOptions.Precondition.NONE, null, labels, Set.of(), 0);
             apply(new Command.Configure("medium" + label / 50, Map.of(), options));
             capacity.refresh();

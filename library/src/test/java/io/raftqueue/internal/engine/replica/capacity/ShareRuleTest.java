@@ -8,6 +8,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Pins each row of the table at its boundaries. The capacity has a margin of 2,560,000 bytes, and 10,000 bytes are tiny. */
@@ -37,7 +38,7 @@ class ShareRuleTest {
             a step from the overdraft              | 10000   | -1000    | 0      | -9000000 | 0       | 9000      | 1      | 2000
             the earmarked while it stays tiny      | 9000    | 500000   | 500000 | -9000000 | 0       | 0         | 1      | 1000
             none of it to become larger            | 10000   | 500000   | 500000 | -9000000 | 0       | 0         | 1      | 0
-            the earmarked obeys the factor         | 0       | 300      | 500000 | -9000000 | 0       | 600       | 1      | 600
+            the earmarked obeys the factor         | 0       | 300      | 500000 | -9000000 | 0       | 600       | 1      | 800
             nothing is left                        | 0       | 0        | 0      | -9000000 | 0       | 0         | 1      | 0
             an eighth of a share beside records    | 30000   | 0        | 0      | -9000000 | 4960000 | 0         | 1      | 190000
             that eighth omits the earmarked        | 30000   | 0        | 240000 | -9000000 | 4960000 | 0         | 1      | 170000
@@ -58,7 +59,7 @@ class ShareRuleTest {
             long room) {
         var pool = new Pool(CAPACITY, free, earmarked, belowLimit, records);
 
-        assertThat(ShareRule.QUEUES_ON_HEAP.room(held, pool, new Claim(overdraft, queues)))
+        assertThat(ShareRule.QUEUES_ON_HEAP.room(held, pool, new Claim(overdraft, overdraft, queues)))
                 .isEqualTo(room);
     }
 
@@ -73,10 +74,10 @@ class ShareRuleTest {
             the overdraft opens the margin         | QUEUES_ON_DISK  | 490000   | 2560000 | 0       | 490000    | 470000
             the whole margin when tiny             | QUEUES_ON_DISK  | 10000    | 500000  | 0       | 0         | 489591
             none of the margin unless tiny         | QUEUES_ON_DISK  | 10001    | 2560000 | 0       | 0         | 0
-            the margin omits the next segment      | QUEUES_ON_DISK  | 0        | 980000  | 539000  | 49000     | 480000
+            the margin omits the next segment      | QUEUES_ON_DISK  | 0        | 980000  | 539000  | 49000     | 504000
             the next segment while it stays tiny   | QUEUES_ON_DISK  | 9999     | 500000  | 500000  | 0         | 1
             none of it to become larger            | QUEUES_ON_DISK  | 10000    | 500000  | 500000  | 0         | 0
-            the next segment obeys the factor      | QUEUES_ON_DISK  | 0        | 490     | 500000  | 490       | 960
+            the next segment obeys the factor      | QUEUES_ON_DISK  | 0        | 490     | 500000  | 490       | 1200
             a tenant holds 8 times what remains    | TENANTS_ON_HEAP | 90000    | 2650000 | 0       | 0         | 70000
             a tiny tenant gets the margin          | TENANTS_ON_HEAP | 10000    | 800000  | 0       | 0         | 710000
             a larger tenant does not               | TENANTS_ON_HEAP | 10001    | 2560000 | 0       | 0         | 0
@@ -86,7 +87,7 @@ class ShareRuleTest {
             """)
     void roomOnTheDiskAndOfTenants(
             String name, ShareRule rule, long held, long free, long earmarked, long overdraft, long room) {
-        assertThat(rule.room(held, new Pool(CAPACITY, free, earmarked), new Claim(overdraft, 1)))
+        assertThat(rule.room(held, new Pool(CAPACITY, free, earmarked), new Claim(overdraft, overdraft, 1)))
                 .isEqualTo(room);
     }
 
@@ -94,6 +95,28 @@ class ShareRuleTest {
     @CsvSource({"false, false, 0", "true, false, 2000", "false, true, 3000", "true, true, 3000"})
     void smallTenantsHaveALargerOverdraftThanSmallQueues(boolean smallQueue, boolean smallTenant, long overdraft) {
         assertThat(ShareRule.overdraft(256_000, smallQueue, smallTenant)).isEqualTo(overdraft);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"QUEUES_ON_HEAP", "QUEUES_ON_DISK"})
+    void aSmallTenantGivesATinyQueueNoMoreRoom(ShareRule rule) {
+        var pool = new Pool(CAPACITY, -1_300_000, 0, -9_000_000, 0);
+
+        assertThat(rule.room(10_000, pool, new Claim(1_920_000, 1_280_000, 1))).isZero();
+    }
+
+    /** The last admitted send may add a page to a table, which no estimate includes. */
+    @ParameterizedTest
+    @EnumSource(names = {"QUEUES_ON_HEAP", "QUEUES_ON_DISK"})
+    void anEmptierQueueHasRoomAfterTinyOnesHaveExceededTheirs(ShareRule rule) {
+        var small = new Claim(1_280_000, 1_280_000, 1);
+        long free = 0;
+        while (rule.room(8_000, new Pool(CAPACITY, free, 0, -9_000_000, 0), small) > 0) {
+            free -= 32;
+        }
+
+        assertThat(rule.room(4_000, new Pool(CAPACITY, free - 100_000, 0, -9_000_000, 0), small))
+                .isGreaterThanOrEqualTo(6_000);
     }
 
     @ParameterizedTest
@@ -139,7 +162,8 @@ class ShareRuleTest {
     @ValueSource(longs = {0, 1_280_000})
     void largeRequestsOfEmptyQueuesLeaveHalfOfTheMarginOfTheHeap(long overdraft) {
         long free = CAPACITY;
-        while (ShareRule.QUEUES_ON_HEAP.room(0, new Pool(CAPACITY, free, 0, -overdraft, 0), new Claim(overdraft, 1))
+        while (ShareRule.QUEUES_ON_HEAP.room(
+                        0, new Pool(CAPACITY, free, 0, -overdraft, 0), new Claim(overdraft, overdraft, 1))
                 >= 20_000) {
             free -= 20_000;
         }
