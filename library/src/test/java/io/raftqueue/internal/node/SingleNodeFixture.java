@@ -90,9 +90,8 @@ public final class SingleNodeFixture implements AutoCloseable {
             ReverseProxy.requireInstalled(); // before anything is started that would have to be closed
         }
         if (mode != AccessMode.MEMBER && clock instanceof ManualClock manual) {
-            // If the test advances the clock during a request, the client lingers afterwards, and a blocking call would
-            // hang.
-            manual.passWaitsUpTo(CLIENT_LINGER);
+            // A request during which the test advances the clock is followed by a linger, which would never end.
+            manual.autoAdvanceUpTo(CLIENT_LINGER);
         }
         Clock nodeClock = mode == AccessMode.MEMBER ? clock : Clock.SYSTEM;
         var opened = new InMemoryReplica[1];

@@ -42,7 +42,7 @@ public final class ManualClock implements Clock {
     private long taskCount;
     private volatile long now;
     private volatile Duration skipped = Duration.ZERO;
-    private volatile long shortWaitNanos;
+    private volatile long autoAdvanceNanos;
 
     /** Starts shortly before the overflow, to expose times that are compared without subtraction. */
     public ManualClock() {
@@ -84,11 +84,11 @@ public final class ManualClock implements Clock {
     }
 
     /**
-     * Lets each {@link #awaitUntil} of at most this time advance the clock to its deadline. Tasks still wait for the test, and
-     * so do longer timeouts.
+     * Lets each {@link #awaitUntil} with at most this time left advance the clock to its deadline. Scheduled tasks still run only
+     * in {@link #advance}.
      */
-    public void passWaitsUpTo(Duration time) {
-        shortWaitNanos = time.toNanos();
+    public void autoAdvanceUpTo(Duration time) {
+        autoAdvanceNanos = time.toNanos();
     }
 
     /** Advances the clock, and runs each task that becomes due at its time, on this thread. */
@@ -158,7 +158,7 @@ public final class ManualClock implements Clock {
         pause(deadline, () -> {
             long unused = condition.awaitNanos(POLL_NANOS);
         });
-        if (deadline - now <= shortWaitNanos) {
+        if (deadline - now <= autoAdvanceNanos) {
             moveTo(deadline);
         }
     }

@@ -31,9 +31,8 @@ import java.util.List;
  * </pre>
  *
  * <p>A <i>small</i> user holds less than a quarter of the average, even after it has grown. A <i>tiny</i> one holds at most
- * 1/16,384 of the capacity. HALF_OF_MARGIN has no overdraft. In the other tiers of tiny users, tenants do not change it: a small
- * queue has 3/256 while it is empty, and 2/256 when it stops being tiny. So the emptiest queue is refused last, and may pass the
- * capacity by about 1 %.
+ * 1/16,384 of the capacity. HALF_OF_MARGIN has no overdraft. MARGIN_IN_STEPS and EARMARKED have the {@linkplain #tinyOverdraft
+ * overdraft of tiny queues}, so a nearly empty queue may exceed the capacity by about 1 %.
  *
  * <p>Example: in a heap of 1,024 MiB, the capacity is 704 MiB and the limit for sends 512 MiB. The first queue is refused at
  * 512 MiB (BELOW_LIMIT). That leaves 181 MiB beside the margin, of which the second gets 121 MiB and the third 40 (SHARE).
@@ -123,10 +122,10 @@ enum ShareRule {
      * What entitles a command to the margin.
      *
      * @param overdraft see {@link ShareRule#overdraft}
-     * @param overdraftOfQueue the overdraft that the command would have without a small tenant
+     * @param tinyOverdraft see {@link ShareRule#tinyOverdraft}
      * @param queues how many queues the command grows
      */
-    record Claim(long overdraft, long overdraftOfQueue, int queues) {
+    record Claim(long overdraft, long tinyOverdraft, int queues) {
         static final Claim NONE = new Claim(0, 0, 1);
     }
 
@@ -166,9 +165,13 @@ enum ShareRule {
             case SHARE -> factor.room(held, withMargin - margin - Math.min(held, pool.step) + claim.overdraft);
             case HALF_OF_MARGIN -> held > tiny ? 0 : factor.room(held, withMargin - margin + margin / 2);
             case MARGIN_IN_STEPS ->
-                Math.min(roomIn(Tier.WHOLE_MARGIN, held, pool, claim), claim.queues * Math.max(tiny, MIN_STEP_BYTES));
-            case WHOLE_MARGIN -> held > tiny ? 0 : factor.room(held, withMargin + tinyOverdraft(held, tiny, claim));
-            case EARMARKED -> Math.min(factor.room(held, pool.free + tinyOverdraft(held, tiny, claim)), tiny - held);
+                held > tiny
+                        ? 0
+                        : Math.min(
+                                factor.room(held, withMargin + claim.tinyOverdraft),
+                                claim.queues * Math.max(tiny, MIN_STEP_BYTES));
+            case WHOLE_MARGIN -> held > tiny ? 0 : factor.room(held, withMargin + claim.overdraft);
+            case EARMARKED -> Math.min(factor.room(held, pool.free + claim.tinyOverdraft), tiny - held);
             case BESIDE_RECORDS ->
                 mostOf(
                         TIERS_BESIDE_RECORDS,
@@ -179,18 +182,9 @@ enum ShareRule {
                                 0),
                         new Claim(
                                 claim.overdraft / BESIDE_RECORDS_DIVISOR,
-                                claim.overdraftOfQueue / BESIDE_RECORDS_DIVISOR,
+                                claim.tinyOverdraft / BESIDE_RECORDS_DIVISOR,
                                 claim.queues));
         };
-    }
-
-    /**
-     * Returns the overdraft of a tiny queue, which is larger the emptier it is. The factor alone would leave an empty queue only
-     * a few kilobytes when the others are refused, and one new page of their tables can take more.
-     */
-    private static long tinyOverdraft(long held, long tiny, Claim claim) {
-        double emptiness = held >= tiny ? 0 : 1 - (double) held / tiny;
-        return claim.overdraftOfQueue + (long) (claim.overdraftOfQueue * emptiness / 2);
     }
 
     /**
@@ -204,8 +198,29 @@ enum ShareRule {
         return units * (occupied / OVERDRAFT_DIVISOR);
     }
 
+    /**
+     * Returns the overdraft of a tiny queue, which falls linearly from 3/256 if it stays empty to 2/256. The factor alone would
+     * leave the smallest queue only a few kilobytes when thousands of others are refused, which is less than one new table page.
+     * A small tenant gives its queue only 2/256, or the new tenants of those queues would use up the room of the smallest.
+     *
+     * @param emptiness see {@link #emptiness}
+     */
+    static long tinyOverdraft(long occupied, double emptiness, boolean smallTenant) {
+        return overdraft(occupied, emptiness > 0 || smallTenant, false)
+                + (long) (emptiness * occupied / OVERDRAFT_DIVISOR);
+    }
+
+    /** Returns 1 for a user that holds nothing, and less for a larger one, down to 0 if it is not {@linkplain #isSmall small}. */
+    static double emptiness(long own, long all, int users) {
+        return isSmall(own, all, users) ? 1 - (double) own / smallLimit(all, users) : 0;
+    }
+
     /** Whether a user with {@code own} bytes is small among this many users, who hold {@code all} bytes together. */
     static boolean isSmall(long own, long all, int users) {
-        return own < all / Math.max(1, users) / SMALL_DIVISOR;
+        return own < smallLimit(all, users);
+    }
+
+    private static long smallLimit(long all, int users) {
+        return all / Math.max(1, users) / SMALL_DIVISOR;
     }
 }

@@ -171,13 +171,13 @@ final class Shares {
 
     /** Returns the overdraft of a command that adds {@code more} bytes to these queues. Thread-safe if {@code tenant} is null. */
     private Claim claim(Collection<String> queues, long held, @Nullable Holding tenant, long more) {
-        boolean smallQueue = ShareRule.isSmall(
+        double emptiness = ShareRule.emptiness(
                 held + more, resource.heldByAll(), usages.all().size());
         boolean smallTenant = tenant != null && ShareRule.isSmall(tenant.bytes() + more, held, tenantCount(queues));
         long occupied = resource.occupied();
         return new Claim(
-                ShareRule.overdraft(occupied, smallQueue, smallTenant),
-                ShareRule.overdraft(occupied, smallQueue, false),
+                ShareRule.overdraft(occupied, emptiness > 0, smallTenant),
+                ShareRule.tinyOverdraft(occupied, emptiness, smallTenant),
                 queues.size());
     }
 

@@ -88,7 +88,6 @@ class HeapMarginTest extends SmallHeapFixture {
     @Test
     void newTenantsOfTinyQueuesLeaveRoomForAnEmptyQueue() {
         int queues = 600;
-        capacity = new HeapCapacity(new HeapBudget(256 << 20), new QueueUsages(() -> this.state), () -> 0);
         IntStream.range(0, queues).forEach(queue -> apply(sendCopies("tiny" + queue, 1, ofTenant("first"))));
         fillWithLabelsExcept(256 << 20, -3_000_000);
 
@@ -101,6 +100,20 @@ class HeapMarginTest extends SmallHeapFixture {
         }
 
         assertThat(rejection(keyed("idle0", 0))).isNull();
+    }
+
+    /** The first message of a tenant makes a queue larger than one that holds only a few keys. */
+    @Test
+    void firstMessagesOfEmptyQueuesLeaveRoomForOneThatStaysSmaller() {
+        int queues = 600;
+        IntStream.range(0, queues).forEach(queue -> apply(new Command.Configure("empty" + queue, 0, 0)));
+        apply(keyed("idle0", 0));
+        fillWithLabelsExcept(256 << 20, -7_500_000);
+
+        int admitted = applyUntilRejected(queue -> sendCopies("empty" + queue, 1, ofTenant("first")));
+
+        assertThat(admitted).isBetween(1, queues - 1);
+        assertThat(rejection(keyed("idle0", 1))).isNull();
     }
 
     private void fillWithLabelsExcept(long bytes) {

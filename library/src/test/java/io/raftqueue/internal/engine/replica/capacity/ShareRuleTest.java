@@ -8,7 +8,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Pins each row of the table at its boundaries. The capacity has a margin of 2,560,000 bytes, and 10,000 bytes are tiny. */
@@ -38,7 +37,7 @@ class ShareRuleTest {
             a step from the overdraft              | 10000   | -1000    | 0      | -9000000 | 0       | 9000      | 1      | 2000
             the earmarked while it stays tiny      | 9000    | 500000   | 500000 | -9000000 | 0       | 0         | 1      | 1000
             none of it to become larger            | 10000   | 500000   | 500000 | -9000000 | 0       | 0         | 1      | 0
-            the earmarked obeys the factor         | 0       | 300      | 500000 | -9000000 | 0       | 600       | 1      | 800
+            the earmarked obeys the factor         | 0       | 300      | 500000 | -9000000 | 0       | 600       | 1      | 600
             nothing is left                        | 0       | 0        | 0      | -9000000 | 0       | 0         | 1      | 0
             an eighth of a share beside records    | 30000   | 0        | 0      | -9000000 | 4960000 | 0         | 1      | 190000
             that eighth omits the earmarked        | 30000   | 0        | 240000 | -9000000 | 4960000 | 0         | 1      | 170000
@@ -74,10 +73,10 @@ class ShareRuleTest {
             the overdraft opens the margin         | QUEUES_ON_DISK  | 490000   | 2560000 | 0       | 490000    | 470000
             the whole margin when tiny             | QUEUES_ON_DISK  | 10000    | 500000  | 0       | 0         | 489591
             none of the margin unless tiny         | QUEUES_ON_DISK  | 10001    | 2560000 | 0       | 0         | 0
-            the margin omits the next segment      | QUEUES_ON_DISK  | 0        | 980000  | 539000  | 49000     | 504000
+            the margin omits the next segment      | QUEUES_ON_DISK  | 0        | 980000  | 539000  | 49000     | 480000
             the next segment while it stays tiny   | QUEUES_ON_DISK  | 9999     | 500000  | 500000  | 0         | 1
             none of it to become larger            | QUEUES_ON_DISK  | 10000    | 500000  | 500000  | 0         | 0
-            the next segment obeys the factor      | QUEUES_ON_DISK  | 0        | 490     | 500000  | 490       | 1200
+            the next segment obeys the factor      | QUEUES_ON_DISK  | 0        | 490     | 500000  | 490       | 960
             a tenant holds 8 times what remains    | TENANTS_ON_HEAP | 90000    | 2650000 | 0       | 0         | 70000
             a tiny tenant gets the margin          | TENANTS_ON_HEAP | 10000    | 800000  | 0       | 0         | 710000
             a larger tenant does not               | TENANTS_ON_HEAP | 10001    | 2560000 | 0       | 0         | 0
@@ -97,26 +96,37 @@ class ShareRuleTest {
         assertThat(ShareRule.overdraft(256_000, smallQueue, smallTenant)).isEqualTo(overdraft);
     }
 
-    @ParameterizedTest
-    @EnumSource(names = {"QUEUES_ON_HEAP", "QUEUES_ON_DISK"})
-    void aSmallTenantGivesATinyQueueNoMoreRoom(ShareRule rule) {
+    @Test
+    void theEndOfTheHeapDependsOnTheOverdraftOfTinyQueues() {
         var pool = new Pool(CAPACITY, -1_300_000, 0, -9_000_000, 0);
 
-        assertThat(rule.room(10_000, pool, new Claim(1_920_000, 1_280_000, 1))).isZero();
+        assertThat(ShareRule.QUEUES_ON_HEAP.room(5_000, pool, new Claim(1_920_000, 1_280_000, 1)))
+                .isZero();
+        assertThat(ShareRule.QUEUES_ON_HEAP.room(5_000, pool, new Claim(1_280_000, 1_600_000, 1)))
+                .isEqualTo(10_000);
     }
 
-    /** The last admitted send may add a page to a table, which no estimate includes. */
-    @ParameterizedTest
-    @EnumSource(names = {"QUEUES_ON_HEAP", "QUEUES_ON_DISK"})
-    void anEmptierQueueHasRoomAfterTinyOnesHaveExceededTheirs(ShareRule rule) {
-        var small = new Claim(1_280_000, 1_280_000, 1);
-        long free = 0;
-        while (rule.room(8_000, new Pool(CAPACITY, free, 0, -9_000_000, 0), small) > 0) {
-            free -= 32;
-        }
+    /** A message to an empty queue may be large, so a larger overdraft would let such queues reach the watermark. */
+    @Test
+    void theMarginOfTheDiskDoesNotGrowWithTheOverdraftOfTinyQueues() {
+        var pool = new Pool(CAPACITY, 490_000, 490_000);
 
-        assertThat(rule.room(4_000, new Pool(CAPACITY, free - 100_000, 0, -9_000_000, 0), small))
-                .isGreaterThanOrEqualTo(6_000);
+        assertThat(ShareRule.QUEUES_ON_DISK.room(0, pool, new Claim(49_000, 73_500, 1)))
+                .isEqualTo(48_000);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "0, false, 3000",
+        "25, false, 2750",
+        "75, false, 2250",
+        "75, true, 2250",
+        "100, false, 0",
+        "100, true, 2000"
+    })
+    void aTinyQueueHasALargerOverdraftTheLessItWillHold(long own, boolean smallTenant, long overdraft) {
+        assertThat(ShareRule.tinyOverdraft(256_000, ShareRule.emptiness(own, 4_000, 10), smallTenant))
+                .isEqualTo(overdraft);
     }
 
     @ParameterizedTest
