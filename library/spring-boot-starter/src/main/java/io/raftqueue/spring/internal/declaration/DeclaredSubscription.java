@@ -97,15 +97,16 @@ final class DeclaredSubscription implements Declaration {
     public void handOver(DeclaredValue value, Duration claimTime) {
         Subscription own = declared.subscription();
         String alternative = value.alternative();
-        Subscription successor = alternative == null
-                ? own
-                : Subscription.of(own.queue()).filter(decode(alternative)).dropWhenFull(own.dropWhenFull());
+        Subscription successor =
+                alternative == null ? own : Subscription.of(own.queue()).filter(decode(alternative));
         Subscription interim = widened(own, successor, Stage.STARTING);
         if (interim.equals(own)) {
             value.handOver(claimTime);
         } else {
             topic.addSubscription(interim);
-            value.handOver(text(interim), text(successor), claimTime);
+            // The other version reports only its filter, and may have either value of dropWhenFull.
+            List<String> successors = List.of(text(successor.dropWhenFull(false)), text(successor.dropWhenFull(true)));
+            value.handOver(text(interim), successors, claimTime);
             LOG.info("{} leaves {} until a running instance applies its own", this, describe(interim));
         }
     }

@@ -4,6 +4,7 @@ import io.raftqueue.RaftQueueException;
 import io.raftqueue.SendResult;
 import io.raftqueue.spring.internal.support.Loggers;
 import java.time.Duration;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -155,11 +156,11 @@ final class DeclaredValue {
      * Releases an interim value that this instance has put in place of its own. A sibling replaces it, and any other instance does
      * so after the claim time.
      *
-     * @param successor the value that the other instances declare
+     * @param successors the values that the other instances may declare
      */
-    void handOver(String interim, String successor, Duration claimTime) {
+    void handOver(String interim, List<String> successors, Duration claimTime) {
         notes.mark(noteForSiblings(interim, value), TAKEOVER_LIFETIME);
-        notes.mark(noteForSiblings(successor, value), TAKEOVER_LIFETIME);
+        successors.forEach(successor -> notes.mark(noteForSiblings(successor, value), TAKEOVER_LIFETIME));
         notes.leave(note(interim), claimTime);
     }
 

@@ -34,13 +34,18 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.context.event.ContextRefreshedEvent;
 import org.springframework.context.support.GenericApplicationContext;
 
 /** Values go back only when the last running instance that declares them stops. The tests make the comparisons, and move the clock. */
 class HandoverTest extends StarterFixture {
-    private record Version(String filter, String lease) {}
+    private record Version(String filter, String lease, boolean dropWhenFull) {
+        Version(String filter, String lease) {
+            this(filter, lease, false);
+        }
+    }
 
     private static final Version BLUE = new Version("type=paid", "5m");
     private static final Version GREEN = new Version("type=paid,shipped", "7m");
@@ -61,7 +66,8 @@ class HandoverTest extends StarterFixture {
         var context = new GenericApplicationContext();
         instance.setApplicationContext(context);
         instance.ensureApplied("billing");
-        var subscription = Subscription.of("billing").filter(List.of(version.filter));
+        var subscription =
+                Subscription.of("billing").filter(List.of(version.filter)).dropWhenFull(version.dropWhenFull);
         instance.subscribe(
                 List.of(new ListenerSubscription("Billing.bill", "orders", subscription)), Duration.ofMinutes(1));
         instance.onApplicationEvent(new ContextRefreshedEvent(context));
@@ -97,7 +103,9 @@ class HandoverTest extends StarterFixture {
     }
 
     private void assertApplied(Version version) {
-        assertThat(new Version(filter().get(0), queue("billing").settings().get("lease")))
+        Subscription actual = subscription();
+        assertThat(new Version(
+                        actual.filter().get(0), queue("billing").settings().get("lease"), actual.dropWhenFull()))
                 .isEqualTo(version);
     }
 
@@ -148,8 +156,12 @@ class HandoverTest extends StarterFixture {
         aScaleDownChangesNothingUntilTheLastSiblingStops();
     }
 
+    private Subscription subscription() {
+        return queue("orders").subscriptions().get(0).subscription();
+    }
+
     private List<String> filter() {
-        return queue("orders").subscriptions().get(0).subscription().filter();
+        return subscription().filter();
     }
 
     @ParameterizedTest(name = "{0} instances")
@@ -182,18 +194,21 @@ class HandoverTest extends StarterFixture {
         assertApplied(GREEN);
     }
 
-    @Test
-    void aSiblingThatWasCutOffGetsItsFilterBackAfterAWidening() {
-        QueueConfigurer old = start(REFUNDING);
-        QueueConfigurer first = start(GREEN);
-        QueueConfigurer second = start(GREEN);
+    @ParameterizedTest(name = "dropWhenFull: {0} in the old version, {1} in the canary")
+    @CsvSource({"false, false", "true, false", "false, true"})
+    void aSiblingThatWasCutOffGetsItsFilterBackAfterAWidening(boolean oldDrops, boolean canaryDrops) {
+        var stable = new Version(REFUNDING.filter, REFUNDING.lease, oldDrops);
+        var canary = new Version(GREEN.filter, GREEN.lease, canaryDrops);
+        QueueConfigurer old = start(stable);
+        QueueConfigurer first = start(canary);
+        QueueConfigurer second = start(canary);
         old.compare();
         kill(second);
         stop(first);
-        awaitApplied(REFUNDING);
+        awaitApplied(stable);
 
         running.add(second);
-        awaitApplied(GREEN);
+        awaitApplied(canary);
     }
 
     @Test
