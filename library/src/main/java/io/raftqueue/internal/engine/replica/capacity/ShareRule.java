@@ -31,8 +31,8 @@ import java.util.List;
  * </pre>
  *
  * <p>A <i>small</i> user holds less than a quarter of the average, even after it has grown. A <i>tiny</i> one holds at most
- * 1/16,384 of the capacity. HALF_OF_MARGIN has no overdraft. MARGIN_IN_STEPS and EARMARKED have the {@linkplain #tinyOverdraft
- * overdraft of tiny queues}, so a nearly empty queue may exceed the capacity by about 1 %.
+ * 1/16,384 of the capacity. An overdraft counts in every tier except HALF_OF_MARGIN, so a nearly empty queue may exceed the
+ * capacity by about 1 %. On the heap, MARGIN_IN_STEPS and EARMARKED use {@link #tinyOverdraft} instead of the table's.
  *
  * <p>Example: in a heap of 1,024 MiB, the capacity is 704 MiB and the limit for sends 512 MiB. The first queue is refused at
  * 512 MiB (BELOW_LIMIT). That leaves 181 MiB beside the margin, of which the second gets 121 MiB and the third 40 (SHARE).
@@ -171,7 +171,10 @@ enum ShareRule {
                                 factor.room(held, withMargin + claim.tinyOverdraft),
                                 claim.queues * Math.max(tiny, MIN_STEP_BYTES));
             case WHOLE_MARGIN -> held > tiny ? 0 : factor.room(held, withMargin + claim.overdraft);
-            case EARMARKED -> Math.min(factor.room(held, pool.free + claim.tinyOverdraft), tiny - held);
+            case EARMARKED -> {
+                long overdraft = this == QUEUES_ON_HEAP ? claim.tinyOverdraft : claim.overdraft;
+                yield Math.min(factor.room(held, pool.free + overdraft), tiny - held);
+            }
             case BESIDE_RECORDS ->
                 mostOf(
                         TIERS_BESIDE_RECORDS,
@@ -199,9 +202,11 @@ enum ShareRule {
     }
 
     /**
-     * Returns the overdraft of a tiny queue, which falls linearly from 3/256 if it stays empty to 2/256. The factor alone would
-     * leave the smallest queue only a few kilobytes when thousands of others are refused, which is less than one new table page.
-     * A small tenant gives its queue only 2/256, or the new tenants of those queues would use up the room of the smallest.
+     * Returns the overdraft of a tiny queue on the heap: 3/256 if it stays empty, falling linearly to 2/256 at the limit for small
+     * queues. Above that limit it is 2/256 for a small tenant, and otherwise 0.
+     *
+     * <p>When thousands of tiny queues are refused, the factor alone would leave the smallest less than one new table page. If
+     * their small tenants had 3/256, they would use up the room of the smallest too.
      *
      * @param emptiness see {@link #emptiness}
      */

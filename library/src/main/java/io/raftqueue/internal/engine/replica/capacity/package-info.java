@@ -33,7 +33,7 @@
  *     it has the higher limit on the heap. On the disk, the targets of an ack count as half their size.
  * <li><b>Tenant.</b> {@link ShareRule} divides that room again, among the tenants. Refuse the command if its largest
  *     tenant needs more. A queue without room is refused with all its tenants, but the overdraft gives it more room for the
- *     commands of a small tenant. The end of the heap goes to the smallest queues, whatever their tenants.
+ *     commands of a small tenant. Among tiny queues in a full heap, a small queue gets no more for such a tenant.
  * <li><b>Other uses of the heap.</b> {@link HeapCapacity} refuses a batch that is too large for the smallest voter, a send
  *     that needs heap while the application has filled the JVM, and a new queue when the queues themselves have used up
  *     a share. It refuses even plain sends to the queues with the most expiry times or the most of the log's index,

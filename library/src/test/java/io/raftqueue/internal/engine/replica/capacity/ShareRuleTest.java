@@ -97,7 +97,7 @@ class ShareRuleTest {
     }
 
     @Test
-    void theEndOfTheHeapDependsOnTheOverdraftOfTinyQueues() {
+    void aFullHeapUsesTheOverdraftOfTinyQueues() {
         var pool = new Pool(CAPACITY, -1_300_000, 0, -9_000_000, 0);
 
         assertThat(ShareRule.QUEUES_ON_HEAP.room(5_000, pool, new Claim(1_920_000, 1_280_000, 1)))
@@ -106,13 +106,14 @@ class ShareRuleTest {
                 .isEqualTo(10_000);
     }
 
-    /** A message to an empty queue may be large, so a larger overdraft would let such queues reach the watermark. */
-    @Test
-    void theMarginOfTheDiskDoesNotGrowWithTheOverdraftOfTinyQueues() {
-        var pool = new Pool(CAPACITY, 490_000, 490_000);
+    /** A larger overdraft would let large or concurrent sends to empty queues take the disk past its watermark. */
+    @ParameterizedTest
+    @CsvSource({"490000, 48000", "-49000, 0"})
+    void theDiskIgnoresTheOverdraftOfTinyQueues(long free, long room) {
+        var pool = new Pool(CAPACITY, free, 490_000);
 
         assertThat(ShareRule.QUEUES_ON_DISK.room(0, pool, new Claim(49_000, 73_500, 1)))
-                .isEqualTo(48_000);
+                .isEqualTo(room);
     }
 
     @ParameterizedTest
