@@ -2,16 +2,14 @@ package io.raftqueue.benchmark.server;
 
 import io.raftqueue.simulation.ChildJvm;
 import io.raftqueue.system.harness.DrivenJvm;
+import io.raftqueue.system.harness.Launch;
 import io.raftqueue.system.harness.ProcessGroup;
-import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 
 /**
  * Starts a JVM with 512 MB in which an embedded system and its load run together. The class path is that of the tests behind a
@@ -30,7 +28,7 @@ final class LoadJvm {
                 "-Dslf4j.provider=org.slf4j.helpers.NOP_FallbackServiceProvider",
                 "-Djdk.net.hosts.file=" + writeHosts(group.directory()),
                 "-cp",
-                jar + File.pathSeparator + testClassPath()));
+                Launch.classPathWith(jar)));
         System.getProperties().stringPropertyNames().stream()
                 .filter(property -> property.startsWith("benchmark."))
                 .forEach(property -> command.add("-D" + property + "=" + System.getProperty(property)));
@@ -44,14 +42,6 @@ final class LoadJvm {
 
     static Path shippedJar() {
         return Path.of(System.getProperty("queue.jar"));
-    }
-
-    /** Omits JGroups, which each {@code queue.jar} contains: a release would read the version of this build's jar, and refuse it. */
-    private static String testClassPath() {
-        return Pattern.compile(File.pathSeparator)
-                .splitAsStream(System.getProperty("java.class.path"))
-                .filter(entry -> !new File(entry).getName().startsWith("jgroups-"))
-                .collect(Collectors.joining(File.pathSeparator));
     }
 
     /** Replaces DNS, so that no system waits for it while it starts. */

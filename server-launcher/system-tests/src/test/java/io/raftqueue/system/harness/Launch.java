@@ -3,12 +3,15 @@ package io.raftqueue.system.harness;
 import io.raftqueue.simulation.ChildJvm;
 import io.raftqueue.simulation.Prerequisites;
 import io.raftqueue.system.faults.NetworkLab;
+import java.io.File;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -101,7 +104,17 @@ public record Launch(
 
     /** Runs a test main class with the library classes of the given jar. */
     public Launch running(Class<?> main, Path jar) {
-        String classPath = jar + ":" + System.getProperty("java.class.path");
-        return new Launch(prefix, environment, jvmFlags, List.of("-cp", classPath, main.getName()), endpoint);
+        return new Launch(prefix, environment, jvmFlags, List.of("-cp", classPathWith(jar), main.getName()), endpoint);
+    }
+
+    /**
+     * Returns a {@code queue.jar}, followed by the class path of the tests. That omits JGroups, which each such jar contains: a
+     * release would read the version of this build's jar, and refuse it.
+     */
+    public static String classPathWith(Path jar) {
+        return Pattern.compile(File.pathSeparator)
+                .splitAsStream(System.getProperty("java.class.path"))
+                .filter(entry -> !new File(entry).getName().startsWith("jgroups-"))
+                .collect(Collectors.joining(File.pathSeparator, jar + File.pathSeparator, ""));
     }
 }
