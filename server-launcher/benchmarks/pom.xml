@@ -17,6 +17,8 @@
   <properties>
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.install.skip>true</maven.install.skip>
+    <!-- Benchmarks that ran at the same time would compete for the cores and the disk. -->
+    <test.forks>1</test.forks>
   </properties>
 
   <dependencies>
