@@ -70,6 +70,7 @@ final class Schedule {
         var context = new RunContext(configuration());
         scheduler.control(context);
         Runtime.LOCK_DELEGATE = new RuntimeDelegate(context, new DelegateSynchronizer(context));
+        Thread.setDefaultUncaughtExceptionHandler((thread, failure) -> Runtime.onReportError(failure));
         Runtime.start();
         try {
             scenario.run(random);

@@ -49,8 +49,8 @@ public final class Racing {
 
     /** Fails the schedule, even if the code under test catches the error. */
     public static void fail(Throwable cause) {
-        Thread current = Thread.currentThread();
-        current.getUncaughtExceptionHandler().uncaughtException(current, cause);
+        // The explorer installs the default handler. The library's threads have their own, which only logs.
+        Thread.getDefaultUncaughtExceptionHandler().uncaughtException(Thread.currentThread(), cause);
         throw new AssertionError(cause);
     }
 }
