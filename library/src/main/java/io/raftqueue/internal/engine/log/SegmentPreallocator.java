@@ -75,6 +75,14 @@ final class SegmentPreallocator {
         readyBytes = ready.stream().mapToLong(segment -> segment.capacity).sum();
     }
 
+    /** Removes the oldest ready segment. The statistics change with it, because the caller's next step may fail. */
+    @GuardedBy("this")
+    private Segment removeReady() {
+        Segment segment = ready.remove();
+        updateReadyStats();
+        return segment;
+    }
+
     /** Returns the size of the preallocated segments. Thread-safe. */
     long bytes() {
         return readyBytes;
@@ -95,10 +103,8 @@ final class SegmentPreallocator {
 
     /** Returns the first segment of a log. It is small; later ones grow to the full size. */
     synchronized Segment first() throws IOException {
-        Segment segment = ready.poll();
-        updateReadyStats();
-        if (segment != null) {
-            return segment;
+        if (!ready.isEmpty()) {
+            return removeReady();
         }
         nextBytes = Math.min(segmentBytes, FIRST_SEGMENT_BYTES);
         return createWithReserve(0);
@@ -132,13 +138,11 @@ final class SegmentPreallocator {
             // The log is in the order of the sequence numbers, so older empty segments cannot be used after the new
             // one.
             while (!ready.isEmpty()) {
-                ready.remove().delete();
+                removeReady().delete();
             }
         }
-        Segment segment = ready.poll();
-        updateReadyStats();
-        if (segment != null) {
-            return segment;
+        if (!ready.isEmpty()) {
+            return removeReady();
         }
         if (!mayUseReserve(needed)) {
             return createNext(needed);
@@ -229,9 +233,7 @@ final class SegmentPreallocator {
                 return;
             }
             if (needsRefill()) {
-                Segment sparse = ready.remove();
-                updateReadyStats();
-                sparse.delete();
+                removeReady().delete();
             }
             if (ready.isEmpty()) {
                 ready.add(createNext(0));
@@ -239,7 +241,6 @@ final class SegmentPreallocator {
             }
         } catch (DiskFullException diskFull) {
             // The append that needs the segment retries, and is rejected if the disk is still full.
-            readyCapacity = 0;
         } catch (IOException e) {
             parts.gate.fail("preallocating the next segment", e);
         } finally {

@@ -85,6 +85,25 @@ class SparseSegmentTest {
         }
     }
 
+    /** An entry that is larger than the preallocated segment deletes it, which a full copy-on-write file system can refuse. */
+    @Test
+    void preallocationResumesAfterAFailedDeletion() {
+        try (LogFixture fixture = underHeavyLoad()) {
+            disk.trace().clear();
+            disk.faultIn(1, SimulatedDisk.Fault.NO_SPACE);
+            assertThat(fixture.log.tryAppend(List.of(LogFixture.entry(WARM_UP + 1, 1, 2 * SEGMENT))))
+                    .isFalse();
+            assertThat(disk.trace()).first().asString().startsWith("delete log-");
+
+            append(fixture, 100, SMALL);
+
+            assertThat(fixture.log.missingSpareBytes()).isZero();
+        }
+        try (LogFixture reopened = LogFixture.open(disk, OPTIONS)) {
+            assertThat(reopened.all()).hasSize(WARM_UP + 100);
+        }
+    }
+
     /** The run creates a sparse segment, replaces one, and leaves one early. */
     @Test
     @Tag("gate")
