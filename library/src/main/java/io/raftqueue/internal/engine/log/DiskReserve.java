@@ -56,9 +56,13 @@ final class DiskReserve {
         if (!present || !full.isOutOfSpace()) {
             return false;
         }
-        present = false;
-        released = true;
-        disk.delete(NAME);
+        released = true; // before the space is free, so that no send counts on it
+        try {
+            disk.delete(NAME);
+            present = false;
+        } finally {
+            released = !present;
+        }
         disk.sync();
         return true;
     }
@@ -95,10 +99,10 @@ final class DiskReserve {
             SegmentPreallocator.requireFreeSpace(disk, bytes());
             SegmentPreallocator.writeZeros(disk, NAME + DataDirectory.TEMPORARY, bytes(), file -> {});
             disk.rename(NAME + DataDirectory.TEMPORARY, NAME);
-            disk.sync();
             present = true;
             writtenSinceStart = true;
             released = false;
+            disk.sync();
         }
     }
 }

@@ -85,7 +85,7 @@ class SparseSegmentTest {
         }
     }
 
-    /** An entry that is larger than the preallocated segment deletes it, which a full copy-on-write file system can refuse. */
+    /** An entry that is larger than the preallocated segment deletes it. On Windows, deleting an open file needs space for a marker. */
     @Test
     void preallocationResumesAfterAFailedDeletion() {
         try (LogFixture fixture = underHeavyLoad()) {
