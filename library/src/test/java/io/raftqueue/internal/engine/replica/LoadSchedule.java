@@ -89,6 +89,9 @@ final class LoadSchedule {
     private final NodeDelivery delivery;
     private long term;
 
+    /** A follower resends its newest batch after 400 ms without a response, which a commit on a long link exceeds. */
+    private long resendAllowance = 1 << 20;
+
     LoadSchedule(long seed, Kind kind) {
         this(seed, Parameters.draw(kind, new NodeRandom(seed)));
     }
@@ -143,6 +146,7 @@ final class LoadSchedule {
     }
 
     private void largeBatch() {
+        resendAllowance += 16 << 20; // it takes seconds, so it may be resent, but only once
         clients.send(
                 nodes.any(),
                 queue(),
@@ -238,9 +242,6 @@ final class LoadSchedule {
                     + " have no response, although the links can carry them; first failure: " + clients.firstFailure);
         }
         long sent = nodes.network.sentBytes();
-        // The oldest batch is resent after a long wait for a response, which happens once for a batch that takes
-        // seconds.
-        long resendAllowance = parameters.kind == Kind.LARGE_BATCH ? 16 << 20 : 1 << 20;
         long due = BYTES_PER_STORED * clients.offeredBytes + 1_000L * clients.succeeded + resendAllowance;
         if (sent > due) {
             nodes.reportViolation("resources: members sent " + sent + " bytes for calls with " + clients.offeredBytes
