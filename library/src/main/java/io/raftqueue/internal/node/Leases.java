@@ -252,11 +252,11 @@ final class Leases<T> implements WorkSource<T> {
     CompletableFuture<List<LeasedDelivery<T>>> settleLeased(List<LeasedMessage<T>> batch, Settlement settlement) {
         long submittedAt = node.clock.leaseNanoTime();
         long queueUid = batch.get(0).fetched.queueUid();
+        batch.forEach(item -> item.onSubmitted(settlement));
         // Both may throw.
         CompletableFuture<Result> result = settlement.kind() == Settlement.Kind.ACK
                 ? node.results.submit(queue, batch, some -> new DeliveryCommand.Ack(queue.name(), queueUid, some))
                 : submit(queueUid, batch.stream().map(LeasedMessage::deliveryId).toList(), settlement);
-        batch.forEach(item -> item.onSubmitted(settlement)); // before the response can end them
         CompletableFuture<List<LeasedDelivery<T>>> done = Calls.completeOn(
                 result,
                 response -> {

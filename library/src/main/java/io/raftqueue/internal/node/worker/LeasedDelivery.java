@@ -34,7 +34,10 @@ public interface LeasedDelivery<T> extends Delivery<T>, HeldMessage {
     @Nullable
     Attempt<T> lastAttempt();
 
-    /** Records a settlement of this delivery, also one by receipt, for {@link #isReturned}. */
+    /**
+     * Records a settlement of this delivery, also one by receipt, for {@link #isReturned}. Call it before the command is submitted:
+     * afterwards, the response to any other command may end the delivery, and the settlement would count as stale.
+     */
     void onSubmitted(Settlement settlement);
 
     /**
