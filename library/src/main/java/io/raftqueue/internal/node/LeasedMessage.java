@@ -201,7 +201,10 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
 
     @Override
     public void onSubmitted(Settlement settlement) {
-        if (!ended && (settlement.kind() == Settlement.Kind.NACK || settlement.kind() == Settlement.Kind.RELEASE)) {
+        // A nack counts even if an extension has found it stale, because its handler has skipped the rest of the run.
+        boolean settledBefore = ended && isSettled();
+        if (!settledBefore
+                && (settlement.kind() == Settlement.Kind.NACK || settlement.kind() == Settlement.Kind.RELEASE)) {
             returned = true;
         }
     }

@@ -56,7 +56,7 @@ final class DiskReserve {
         if (!present || !full.isOutOfSpace()) {
             return false;
         }
-        released = true; // before the space is free, so that no send counts on it
+        released = true; // before the space is free, because sends must not use it
         try {
             disk.delete(NAME);
             present = false;

@@ -36,7 +36,7 @@ public interface LeasedDelivery<T> extends Delivery<T>, HeldMessage {
 
     /**
      * Records a settlement of this delivery, also one by receipt, for {@link #isReturned}. Call it before the command is submitted:
-     * afterwards, the response to any other command may end the delivery, and the settlement would count as stale.
+     * a settlement does not count once an earlier one has ended the delivery.
      */
     void onSubmitted(Settlement settlement);
 
