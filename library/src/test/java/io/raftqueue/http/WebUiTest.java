@@ -1103,7 +1103,7 @@ class WebUiTest {
         cluster.stop(3);
         poll(page);
         assertThat(page.locator(".issues")).containsText("node03 is unreachable: one more failure stops the queue");
-        assertThat(page.locator(".members .role").last()).hasText("Unreachable");
+        assertThat(page.locator(".members tr:has-text('node03') .role")).hasText("Unreachable");
         for (int width : new int[] {320, 375, 721, 900, 1280}) {
             page.setViewportSize(width, 800);
             // The badge is that of a cluster with the voters option.
