@@ -263,7 +263,7 @@ final class LogWriter {
     private boolean releaseReserve(DiskFullException full) throws IOException {
         try {
             return parts.reserve.release(full);
-        } catch (DiskFullException again) { // the directory fsync failed: the reserve is deleted, or will be
+        } catch (DiskFullException again) { // from the deletion or its fsync; the caller reports the first error
             return false;
         }
     }
