@@ -15,6 +15,9 @@ public interface Deliveries<T> extends Iterable<Delivery<T>>, AutoCloseable {
      * Atomically acknowledges all deliveries that are not yet settled. Safe to retry. If their
      * {@linkplain Delivery#setResult results} exceed 256 KiB together, they are acknowledged in several steps, in order.
      *
+     * <p>In a {@linkplain RaftQueue#pipelined pipelined} batch, the messages behind a nacked or released one of their run return to the
+     * queue instead, and count as stale.
+     *
      * @return the stale deliveries, which were skipped; see {@link StaleDeliveryException}
      */
     List<Delivery<T>> ackAll();

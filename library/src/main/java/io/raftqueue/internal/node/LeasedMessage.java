@@ -203,10 +203,14 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
     public void onSubmitted(Settlement settlement) {
         // A nack counts even if an extension has found it stale, because its handler has skipped the rest of the run.
         boolean settledBefore = ended && isSettled();
-        if (!settledBefore
-                && (settlement.kind() == Settlement.Kind.NACK || settlement.kind() == Settlement.Kind.RELEASE)) {
+        if (!settledBefore && isReturn(settlement)) {
             returned = true;
         }
+    }
+
+    /** Whether the settlement returns its message to the queue. */
+    static boolean isReturn(Settlement settlement) {
+        return settlement.kind() == Settlement.Kind.NACK || settlement.kind() == Settlement.Kind.RELEASE;
     }
 
     @Override
@@ -325,8 +329,8 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
     }
 
     private void settle(Settlement requested) {
-        boolean returns = requested.kind() == Settlement.Kind.NACK || requested.kind() == Settlement.Kind.RELEASE;
-        if (returns && !isSettled() && transactions.deferReturn(() -> settleNow(requested))) {
+        if (isReturn(requested) && !isSettled() && transactions.deferReturn(() -> settleNow(requested))) {
+            returned = true;
             markSettled(); // the next delivery needs the progress, which waits for its commit
         } else {
             settleNow(requested);

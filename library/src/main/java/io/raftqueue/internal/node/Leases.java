@@ -28,6 +28,7 @@ import io.raftqueue.internal.model.command.Setting;
 import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.node.fetch.FetchMode;
 import io.raftqueue.internal.node.fetch.FetchedMessage;
+import io.raftqueue.internal.node.worker.HeldMessage;
 import io.raftqueue.internal.node.worker.LeasedDelivery;
 import io.raftqueue.internal.node.worker.WorkSource;
 import java.nio.charset.StandardCharsets;
@@ -277,7 +278,7 @@ final class Leases<T> implements WorkSource<T> {
     }
 
     CompletableFuture<Result> submit(long queueUid, List<DeliveryCommand.Delivery> deliveries, Settlement settlement) {
-        if (settlement.kind() == Settlement.Kind.NACK || settlement.kind() == Settlement.Kind.RELEASE) {
+        if (LeasedMessage.isReturn(settlement)) {
             node.progressWriters.flush(queue.name(), deliveries);
         }
         UnaryOperator<Command> position = queue.nextPosition();
@@ -536,11 +537,18 @@ final class Leases<T> implements WorkSource<T> {
 
         @Override
         public List<Delivery<T>> ackAll() {
-            return settle(
-                    leased.stream()
-                            .filter(item -> !item.isSettledWithoutDoubt())
-                            .toList(),
-                    Settlement.ack());
+            List<LeasedMessage<T>> unsettled = leased.stream()
+                    .filter(item -> !item.isSettledWithoutDoubt())
+                    .toList();
+            // The cluster would accept their ack if the nack is deferred, or if they came in a later response.
+            Set<LeasedMessage<T>> behind = HeldMessage.behindReturned(leased);
+            Set<Delivery<T>> stale = new HashSet<>(settle(
+                    unsettled.stream().filter(item -> !behind.contains(item)).toList(), Settlement.ack()));
+            var unused = settle(unsettled.stream().filter(behind::contains).toList(), Settlement.release());
+            return unsettled.stream()
+                    .filter(item -> stale.contains(item) || behind.contains(item))
+                    .<Delivery<T>>map(item -> item)
+                    .toList();
         }
 
         private List<Delivery<T>> settle(List<LeasedMessage<T>> unsettled, Settlement settlement) {

@@ -1,5 +1,8 @@
 package io.raftqueue.internal.node.worker;
 
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** What {@link WorkerMachine} knows about a leased message. */
@@ -31,6 +34,21 @@ public interface HeldMessage {
         return runEnd() == 0 || hasGroup() ? runEnd() : -1;
     }
 
+    /** Returns the messages of a batch that follow a nacked or released one of their run. Its handler may have skipped them. */
+    static <M extends HeldMessage> Set<M> behindReturned(List<M> batch) {
+        Set<M> behind = new HashSet<>();
+        Set<Long> brokenRuns = new HashSet<>();
+        for (M message : batch) {
+            long run = message.runInBatch();
+            if (brokenRuns.contains(run)) {
+                behind.add(message);
+            } else if (run != 0 && message.isReturned()) {
+                brokenRuns.add(run);
+            }
+        }
+        return behind;
+    }
+
     /** Whether it belongs to a message group. */
     boolean hasGroup();
 
@@ -48,7 +66,7 @@ public interface HeldMessage {
     /** Whether a settlement was submitted for it. */
     boolean isSettled();
 
-    /** Whether a nack or release was submitted for it, whatever was submitted afterwards. */
+    /** Whether a nack or release was submitted or deferred for it, whatever was submitted afterwards. */
     boolean isReturned();
 
     /** Whether this delivery is known to be settled or stale, so that further commands have no effect. */

@@ -1,8 +1,6 @@
 package io.raftqueue.internal.node.worker;
 
 import java.util.ArrayList;
-import java.util.HashSet;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -151,17 +149,9 @@ final class Invocation<M extends HeldMessage> {
      * {@code givenUp}, or their ack could arrive first.
      */
     List<M> withoutOvertaking(List<M> candidates, List<M> givenUp) {
-        Set<M> unsettled = new LinkedHashSet<>(candidates);
-        Set<Long> brokenRuns = new HashSet<>();
-        for (M message : messages) {
-            long run = message.runInBatch();
-            if (run != 0 && message.isReturned()) {
-                brokenRuns.add(run);
-            } else if (brokenRuns.contains(run) && unsettled.remove(message)) {
-                givenUp.add(message);
-            }
-        }
-        return List.copyOf(unsettled);
+        Set<M> behind = HeldMessage.behindReturned(messages);
+        candidates.stream().filter(behind::contains).forEach(givenUp::add);
+        return candidates.stream().filter(each -> !behind.contains(each)).toList();
     }
 
     /** Names at least one message for the log. */
