@@ -46,7 +46,7 @@ class SimulationMutantsTest {
                 "node/Leases",
                 "submittedAt + leaseNanos",
                 "node.clock.nanoTime() + leaseNanos"),
-        ACKS_OVERTAKE_A_RETURNED_MESSAGE(WORKERS, "node/worker/Invocation", "brokenRuns.add(run);", ""),
+        ACKS_OVERTAKE_A_RETURNED_MESSAGE(WORKERS, "node/worker/HeldMessage", "brokenRuns.add(run);", ""),
         FOLLOWERS_OF_A_RUNNING_HANDLER_ARE_FORGOTTEN(
                 WORKERS,
                 "node/worker/InvocationBuffer",

@@ -23,6 +23,7 @@ import io.raftqueue.internal.node.worker.HeldMessage;
 import io.raftqueue.internal.node.worker.LeasedDelivery;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -200,10 +201,18 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
     }
 
     @Override
-    public void onSubmitted(Settlement settlement) {
-        // A nack counts even if an extension has found it stale, because its handler has skipped the rest of the run.
-        boolean settledBefore = ended && isSettled();
-        if (!settledBefore && isReturn(settlement)) {
+    public void onReturning(Collection<String> receipts) {
+        // Unless it is managed by its handler, nobody has its receipt.
+        if (runEnd() != 0 && managedByHandler && receipts.contains(receipt())) {
+            onReturning();
+        }
+    }
+
+    /** Records a nack or release. Call it before the command is submitted: it does not count once a settlement has ended the delivery. */
+    void onReturning() {
+        // It counts even if an extension has found the delivery stale, because the handler has skipped the rest of the
+        // run.
+        if (!(ended && isSettled())) {
             returned = true;
         }
     }
@@ -330,7 +339,7 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
 
     private void settle(Settlement requested) {
         if (isReturn(requested) && !isSettled() && transactions.deferReturn(() -> settleNow(requested))) {
-            returned = true;
+            onReturning();
             markSettled(); // the next delivery needs the progress, which waits for its commit
         } else {
             settleNow(requested);
@@ -608,7 +617,10 @@ final class LeasedMessage<T> implements LeasedDelivery<T>, FailureScope {
 
     @Override
     public void close() {
-        if (isSettled() || (stopped && ended)) {
+        if (isSettled()) {
+            return;
+        } else if (stopped && ended) {
+            onReturning(); // the nack would be stale, but it still ends the run
             return;
         }
         try {

@@ -40,6 +40,7 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -253,7 +254,9 @@ final class Leases<T> implements WorkSource<T> {
     CompletableFuture<List<LeasedDelivery<T>>> settleLeased(List<LeasedMessage<T>> batch, Settlement settlement) {
         long submittedAt = node.clock.leaseNanoTime();
         long queueUid = batch.get(0).fetched.queueUid();
-        batch.forEach(item -> item.onSubmitted(settlement));
+        if (LeasedMessage.isReturn(settlement)) {
+            batch.forEach(LeasedMessage::onReturning);
+        }
         // Both may throw.
         CompletableFuture<Result> result = settlement.kind() == Settlement.Kind.ACK
                 ? node.results.submit(queue, batch, some -> new DeliveryCommand.Ack(queue.name(), queueUid, some))
@@ -442,7 +445,9 @@ final class Leases<T> implements WorkSource<T> {
 
     /** Settles deliveries by receipt, and returns the stale receipts. */
     CompletableFuture<List<String>> settle(Collection<String> receipts, Settlement settlement) {
-        node.workers.onSettling(receipts, settlement);
+        if (LeasedMessage.isReturn(settlement)) {
+            node.workers.onReturning(queue.name(), receipts);
+        }
         // A public Settlement's time has no meaning for a release.
         Settlement applied = settlement.kind() == Settlement.Kind.RELEASE ? Settlement.release() : settlement;
         return withReceiptSecret(() -> settleReceipts(receipts, applied));
@@ -541,25 +546,39 @@ final class Leases<T> implements WorkSource<T> {
                     .filter(item -> !item.isSettledWithoutDoubt())
                     .toList();
             // The cluster would accept their ack if the nack is deferred, or if they came in a later response.
-            Set<LeasedMessage<T>> behind = HeldMessage.behindReturned(leased);
-            Set<Delivery<T>> stale = new HashSet<>(settle(
-                    unsettled.stream().filter(item -> !behind.contains(item)).toList(), Settlement.ack()));
-            var unused = settle(unsettled.stream().filter(behind::contains).toList(), Settlement.release());
-            return unsettled.stream()
-                    .filter(item -> stale.contains(item) || behind.contains(item))
-                    .<Delivery<T>>map(item -> item)
-                    .toList();
+            Set<Delivery<T>> skipped = behindReturned();
+            var unused =
+                    settleInDoubt(unsettled.stream().filter(skipped::contains).toList(), Settlement.release());
+            skipped.addAll(settleInDoubt(
+                    unsettled.stream().filter(item -> !skipped.contains(item)).toList(), Settlement.ack()));
+            unsettled.forEach(item -> item.setInDoubt(false)); // only now, so that a retry reports them all
+            return List.copyOf(unsettled.stream().filter(skipped::contains).toList());
         }
 
-        private List<Delivery<T>> settle(List<LeasedMessage<T>> unsettled, Settlement settlement) {
+        /** Messages without a group form a separate run for each tenant. */
+        private Set<Delivery<T>> behindReturned() {
+            Set<Delivery<T>> behind = new HashSet<>();
+            leased.stream()
+                    .filter(item -> item.runEnd() != 0)
+                    .collect(Collectors.groupingBy(item -> Optional.ofNullable(item.hasGroup() ? null : item.tenant())))
+                    .values()
+                    .forEach(ofTenant -> behind.addAll(HeldMessage.behindReturned(ofTenant)));
+            return behind;
+        }
+
+        private void settle(List<LeasedMessage<T>> unsettled, Settlement settlement) {
+            var unused = settleInDoubt(unsettled, settlement);
+            unsettled.forEach(item -> item.setInDoubt(false));
+        }
+
+        /** Returns the stale deliveries. All remain in doubt until the caller says otherwise. */
+        private List<LeasedDelivery<T>> settleInDoubt(List<LeasedMessage<T>> unsettled, Settlement settlement) {
             if (unsettled.isEmpty()) {
                 return List.of();
             }
             CompletableFuture<List<LeasedDelivery<T>>> done = settleLeased(unsettled, settlement);
             unsettled.forEach(item -> item.setInDoubt(true));
-            List<LeasedDelivery<T>> stale = Calls.await(done);
-            unsettled.forEach(item -> item.setInDoubt(false));
-            return List.copyOf(stale);
+            return Calls.await(done);
         }
 
         @Override

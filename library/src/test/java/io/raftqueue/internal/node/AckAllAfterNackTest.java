@@ -1,14 +1,19 @@
 package io.raftqueue.internal.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.Deliveries;
 import io.raftqueue.Delivery;
+import io.raftqueue.NoLeaderException;
 import io.raftqueue.RaftQueue;
+import io.raftqueue.RaftQueueException;
 import io.raftqueue.SendOptions;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
+import io.raftqueue.internal.model.command.Command;
+import io.raftqueue.internal.model.command.DeliveryCommand;
 import io.raftqueue.internal.model.spi.JobTransactions;
 import io.raftqueue.internal.node.SingleNodeFixture.AccessMode;
 import java.time.Duration;
@@ -16,8 +21,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code ackAll} skips the rest of a run behind a nack, also if the cluster has not released those messages. */
 class AckAllAfterNackTest {
@@ -109,6 +116,65 @@ class AckAllAfterNackTest {
                 assertThat(skipped.join()).containsExactly("1", "2");
                 await().untilAsserted(() -> assertThat(redelivered).containsExactly("0", "1", "2"));
             }
+        }
+    }
+
+    @Test
+    void otherTenantsAreAcknowledged() throws InterruptedException {
+        try (var fixture = new SingleNodeFixture()) {
+            RaftQueue<String> queue = pipelinedQueue(fixture);
+            queue.send("a0", SendOptions.none().tenant("a"));
+            queue.send("b0", SendOptions.none().tenant("b"));
+            Deliveries<String> batch = queue.lease(2, Duration.ZERO);
+            assertThat(batch.all()).hasSize(2);
+
+            batch.all().get(0).nack();
+
+            assertThat(batch.ackAll()).isEmpty();
+            assertThat(payloads(queue.lease(2, Duration.ZERO).all())).containsExactly("a0");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(classes = {DeliveryCommand.Nack.class, DeliveryCommand.Ack.class})
+    void retryReportsEverySkippedDelivery(Class<? extends Command> lost) throws InterruptedException {
+        try (var fixture = new SingleNodeFixture()) {
+            RaftQueue<String> queue = queueWithTwoGroups(fixture);
+            Deliveries<String> batch = queue.lease(5, Duration.ZERO);
+            batch.all().get(0).nack();
+            assertThat(queue.release(2)).as("an operator releases b0").isTrue();
+
+            fixture.replica.holdOnly(lost);
+            var first = CompletableFuture.supplyAsync(batch::ackAll);
+            await().until(() -> fixture.replica.heldCommands() > 0);
+            fixture.replica.loseHeld();
+            fixture.replica.release();
+            assertThatThrownBy(first::join).hasCauseInstanceOf(RaftQueueException.class);
+
+            assertThat(payloads(batch.ackAll())).containsExactlyInAnyOrder("a1", "a2", "b0", "b1");
+        }
+    }
+
+    @Test
+    void closeAfterAFailureCountsNoDeliveryOfTheSkippedMessages() throws InterruptedException {
+        try (var fixture = new SingleNodeFixture()) {
+            RaftQueue<String> queue = queueWithTwoGroups(fixture);
+            try (Deliveries<String> batch = queue.lease(5, Duration.ZERO)) {
+                assertThat(payloads(batch.all())).hasSize(5);
+                deferNack(batch.all().get(0));
+                fixture.replica.leaderless(true);
+                assertThatThrownBy(batch::ackAll).isInstanceOf(NoLeaderException.class);
+                fixture.replica.leaderless(false);
+            }
+            transaction.commit();
+
+            List<String> deliveries = new ArrayList<>();
+            for (int round = 0; round < 3; round++) {
+                Deliveries<String> next = queue.lease(5, Duration.ZERO);
+                next.forEach(each -> deliveries.add(each.payload() + " #" + each.deliveryCount()));
+                assertThat(next.ackAll()).isEmpty();
+            }
+            assertThat(deliveries).contains("a0 #2", "a1 #1", "a2 #1");
         }
     }
 

@@ -1,14 +1,9 @@
 package io.raftqueue.internal.node.worker;
 
-import java.util.List;
-
 /** The state of a thread that runs a worker's handlers. */
 final class HandlerContext {
     final HandlingWorker<?> worker;
     final Thread thread = Thread.currentThread();
-
-    /** The messages of the current handler. Accessed only by its thread. */
-    List<? extends LeasedDelivery<?>> messages = List.of();
 
     /** Whether the current handler has submitted a command. Accessed only by its thread. */
     boolean submittedCommand;

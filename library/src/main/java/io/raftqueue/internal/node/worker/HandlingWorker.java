@@ -521,7 +521,6 @@ final class HandlingWorker<T> implements Worker {
 
     /** Runs the handler, and returns what to do with the messages that it did not settle. Never throws. */
     private Settlement handle(HandlerContext context, Invocation<LeasedDelivery<T>> invocation) {
-        context.messages = invocation.messages;
         context.submittedCommand = false;
         // A user's executor may hand over an interrupted thread.
         boolean before = options.executor() != null && context.thread.isInterrupted();
@@ -662,6 +661,19 @@ final class HandlingWorker<T> implements Worker {
         synchronized (lock) {
             return machine.holdsNothing() && !(backlog && machine.state() == WorkerMachine.State.ACTIVE);
         }
+    }
+
+    /** Returns the messages whose handlers are running. */
+    List<LeasedDelivery<T>> runningMessages() {
+        List<LeasedDelivery<T>> messages = new ArrayList<>();
+        synchronized (lock) {
+            for (Task<LeasedDelivery<T>> task : contexts.keySet()) {
+                if (task.invocation != null) {
+                    messages.addAll(task.invocation.messages);
+                }
+            }
+        }
+        return messages;
     }
 
     WorkerActivity activity() {

@@ -66,7 +66,7 @@ public interface HeldMessage {
     /** Whether a settlement was submitted for it. */
     boolean isSettled();
 
-    /** Whether a nack or release was submitted or deferred for it, whatever was submitted afterwards. */
+    /** Whether its consumer has asked for a nack or release, whatever was submitted afterwards. */
     boolean isReturned();
 
     /** Whether this delivery is known to be settled or stale, so that further commands have no effect. */

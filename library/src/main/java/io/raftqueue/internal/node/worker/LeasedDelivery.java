@@ -2,6 +2,7 @@ package io.raftqueue.internal.node.worker;
 
 import io.raftqueue.Delivery;
 import io.raftqueue.Settlement;
+import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -34,11 +35,8 @@ public interface LeasedDelivery<T> extends Delivery<T>, HeldMessage {
     @Nullable
     Attempt<T> lastAttempt();
 
-    /**
-     * Records a settlement of this delivery, also one by receipt, for {@link #isReturned}. Call it before the command is submitted:
-     * a settlement does not count once an earlier one has ended the delivery.
-     */
-    void onSubmitted(Settlement settlement);
+    /** Records a nack or release by receipt for {@link #isReturned}, if one of the receipts is its own. */
+    void onReturning(Collection<String> receipts);
 
     /**
      * Whether its handler has left the lease to the worker. One that has tried to settle or extend it, has taken its receipt or

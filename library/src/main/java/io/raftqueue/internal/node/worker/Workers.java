@@ -1,6 +1,5 @@
 package io.raftqueue.internal.node.worker;
 
-import io.raftqueue.Settlement;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.internal.base.heap.MemoryLimits;
@@ -148,14 +147,11 @@ public final class Workers {
         }
     }
 
-    /** Records that this thread settles deliveries by receipt. They may be those of its handler, and end its run. */
-    public void onSettling(Collection<String> receipts, Settlement settlement) {
-        HandlerContext context = current.get();
-        if (context != null) {
-            for (LeasedDelivery<?> message : context.messages) {
-                if (message.runEnd() != 0 && receipts.contains(message.receipt())) {
-                    message.onSubmitted(settlement);
-                }
+    /** Records a nack or release by receipt. The deliveries may be those of a running handler, and end its run. */
+    public void onReturning(String queue, Collection<String> receipts) {
+        for (HandlingWorker<?> worker : owners.keySet()) {
+            if (worker.queueName().equals(queue)) {
+                worker.runningMessages().forEach(message -> message.onReturning(receipts));
             }
         }
     }
