@@ -67,6 +67,7 @@ final class HandlerThreads implements AutoCloseable {
      *
      * @param prefix the name of the thread, to which its id is appended
      * @param virtual whether to prefer a virtual thread
+     * @throws RejectedExecutionException after {@link #close}
      */
     void execute(String prefix, boolean virtual, Runnable task) {
         Runnable named = () -> {
@@ -80,6 +81,9 @@ final class HandlerThreads implements AutoCloseable {
         if (VIRTUAL_THREADS == null) {
             pool.execute(named);
         } else if (virtual || !tryExecute(named)) {
+            if (pool.isShutdown()) {
+                throw new RejectedExecutionException("the handler threads are closed");
+            }
             Thread thread = VIRTUAL_THREADS.newThread(named);
             thread.setUncaughtExceptionHandler(supervisor);
             thread.start();
