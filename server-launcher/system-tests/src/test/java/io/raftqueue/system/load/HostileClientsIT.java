@@ -16,13 +16,14 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Checks that clients that idle, never finish, send oversized bodies or disconnect do not slow down the others. Normal
- * and hostile periods alternate, and their median rates are compared. The bounds allow for a busy machine;
+ * and hostile periods alternate. Each hostile period is compared with the normal one before it, because the rate drifts
+ * severalfold during a run, and the median ratio counts. The bounds allow for a busy machine;
  * {@code -Dqueue.strict=true} selects those for an idle one.
  */
 @Tag("strict")
 class HostileClientsIT extends ThreeNodeFixture {
     private static final double MIN_RATIO = Boolean.getBoolean("queue.strict") ? 0.8 : 0.1;
-    private static final int TURNS = 3;
+    private static final int TURNS = 9;
     private static final long TURN_MILLIS = 2_000;
 
     /** One kind of client misbehaviour, called repeatedly for the duration of a period. */
@@ -47,29 +48,30 @@ class HostileClientsIT extends ThreeNodeFixture {
 
     private void compare(Traffic load, String description, InetSocketAddress server, Misbehaviour misbehaviour)
             throws Exception {
-        var baseline = new ArrayList<Double>();
-        var disturbed = new ArrayList<Double>();
+        var ratios = new ArrayList<Double>();
         for (int turn = 0; turn < TURNS; turn++) {
             long start = System.nanoTime();
             TimeUnit.MILLISECONDS.sleep(TURN_MILLIS);
             long hostile = System.nanoTime();
-            baseline.add(load.perSecond(start, hostile));
             var sockets = new ArrayList<Socket>();
             while (System.nanoTime() - hostile < TimeUnit.MILLISECONDS.toNanos(TURN_MILLIS)) {
                 misbehaviour.step(sockets, server);
             }
-            disturbed.add(load.perSecond(hostile, System.nanoTime()));
+            double disturbed = load.perSecond(hostile, System.nanoTime());
             for (Socket socket : sockets) {
                 socket.close();
             }
+            double baseline = load.perSecond(start, hostile);
+            System.out.printf("%s: %.0f/s, without %.0f/s%n", description, disturbed, baseline);
+            assertThat(baseline)
+                    .as("sends per second between periods with %s", description)
+                    .isPositive();
+            ratios.add(disturbed / baseline);
         }
-        baseline.sort(null);
-        disturbed.sort(null);
-        System.out.printf(
-                "%s: %.0f/s, without %.0f/s%n", description, disturbed.get(TURNS / 2), baseline.get(TURNS / 2));
-        assertThat(disturbed.get(TURNS / 2))
-                .as("sends per second with %s; baseline %s", description, baseline)
-                .isGreaterThan(baseline.get(TURNS / 2) * MIN_RATIO);
+        ratios.sort(null);
+        assertThat(ratios.get(TURNS / 2))
+                .as("median ratio of the send rate with %s to the rate without; all ratios %s", description, ratios)
+                .isGreaterThan(MIN_RATIO);
     }
 
     private void idle(List<Socket> sockets, InetSocketAddress server) throws IOException, InterruptedException {
