@@ -23,12 +23,17 @@ import org.junit.jupiter.api.Test;
 @Tag("strict")
 class HostileClientsIT extends ThreeNodeFixture {
     private static final double MIN_RATIO = Boolean.getBoolean("queue.strict") ? 0.8 : 0.1;
+    private static final int CLIENTS = 8;
     private static final int TURNS = 9;
     private static final long TURN_MILLIS = 2_000;
 
     /** One kind of client misbehaviour, called repeatedly for the duration of a period. */
     private interface Misbehaviour {
-        void step(List<Socket> sockets, InetSocketAddress server) throws IOException, InterruptedException;
+        /**
+         * @param sockets the connections that stay open until the period ends
+         * @param baseline the sends per second of all well-behaved clients in the period before
+         */
+        void step(List<Socket> sockets, double baseline) throws IOException, InterruptedException;
     }
 
     @Test
@@ -36,36 +41,35 @@ class HostileClientsIT extends ThreeNodeFixture {
         cluster.startAll();
         var server = new InetSocketAddress("localhost", cluster.node(0).http().port());
 
-        try (Traffic load = Traffic.on(cluster, List.of(0, 1, 2), 8, 0)) {
+        try (Traffic load = Traffic.on(cluster, List.of(0, 1, 2), CLIENTS, 0)) {
             TimeUnit.SECONDS.sleep(5); // warm up
-            compare(load, "100 idle connections", server, this::idle);
-            compare(load, "300 endless bodies", server, this::endless);
-            compare(load, "10 MB bodies", server, this::tooLarge);
-            compare(load, "clients that hang up", server, this::hangUp);
+            compare(load, "100 idle connections", (sockets, baseline) -> idle(sockets, server));
+            compare(load, "300 endless bodies", (sockets, baseline) -> endless(sockets, server));
+            compare(load, "10 MB bodies", (sockets, baseline) -> tooLarge(server));
+            compare(load, "clients that hang up", (sockets, baseline) -> hangUp(server, baseline / CLIENTS));
             assertThat(load.failed()).isZero();
         }
     }
 
-    private void compare(Traffic load, String description, InetSocketAddress server, Misbehaviour misbehaviour)
-            throws Exception {
+    private void compare(Traffic load, String description, Misbehaviour misbehaviour) throws Exception {
         var ratios = new ArrayList<Double>();
         for (int turn = 0; turn < TURNS; turn++) {
             long start = System.nanoTime();
             TimeUnit.MILLISECONDS.sleep(TURN_MILLIS);
+            double baseline = load.perSecond(start, System.nanoTime());
+            assertThat(baseline)
+                    .as("sends per second between periods with %s", description)
+                    .isPositive();
             long hostile = System.nanoTime();
             var sockets = new ArrayList<Socket>();
             while (System.nanoTime() - hostile < TimeUnit.MILLISECONDS.toNanos(TURN_MILLIS)) {
-                misbehaviour.step(sockets, server);
+                misbehaviour.step(sockets, baseline);
             }
             double disturbed = load.perSecond(hostile, System.nanoTime());
             for (Socket socket : sockets) {
                 socket.close();
             }
-            double baseline = load.perSecond(start, hostile);
             System.out.printf("%s: %.0f/s, without %.0f/s%n", description, disturbed, baseline);
-            assertThat(baseline)
-                    .as("sends per second between periods with %s", description)
-                    .isPositive();
             ratios.add(disturbed / baseline);
         }
         ratios.sort(null);
@@ -93,7 +97,7 @@ class HostileClientsIT extends ThreeNodeFixture {
         TimeUnit.MILLISECONDS.sleep(100);
     }
 
-    private void tooLarge(List<Socket> sockets, InetSocketAddress server) throws IOException, InterruptedException {
+    private void tooLarge(InetSocketAddress server) throws IOException, InterruptedException {
         try (Socket socket = connect(server)) {
             write(socket, "POST /send HTTP/1.1\r\nHost: x\r\nContent-Length: 10485760\r\n\r\n");
             for (int i = 0; i < 160; i++) {
@@ -105,13 +109,19 @@ class HostileClientsIT extends ThreeNodeFixture {
         TimeUnit.MILLISECONDS.sleep(100);
     }
 
-    private void hangUp(List<Socket> sockets, InetSocketAddress server) throws IOException, InterruptedException {
-        for (String line : List.of("GET /stats", "GET /members", "POST /send", "GET /queues")) {
+    /**
+     * Sends as many requests as one well-behaved client. Each costs about as much CPU time as a send, and the load
+     * saturates a small machine, so a fixed rate would take a larger share of a slower machine.
+     */
+    private void hangUp(InetSocketAddress server, double perSecond) throws IOException, InterruptedException {
+        var lines = List.of("GET /stats", "GET /members", "POST /send", "GET /queues");
+        long next = System.nanoTime() + (long) (lines.size() * 1e9 / perSecond);
+        for (String line : lines) {
             try (Socket socket = connect(server)) {
                 write(socket, line + " HTTP/1.1\r\nHost: x\r\nContent-Length: 1000\r\n\r\nhalf of it");
             }
         }
-        TimeUnit.MILLISECONDS.sleep(10);
+        TimeUnit.NANOSECONDS.sleep(next - System.nanoTime());
     }
 
     private static Socket connect(InetSocketAddress server) throws IOException {
