@@ -23,7 +23,12 @@ import org.junit.jupiter.api.Test;
 @Tag("strict")
 class HostileClientsIT extends ThreeNodeFixture {
     private static final double MIN_RATIO = Boolean.getBoolean("queue.strict") ? 0.8 : 0.1;
+
+    /** For the clients of the affected node alone, whose rate varies more, and drops to almost 0 if that node stalls. */
+    private static final double MIN_NODE_RATIO = MIN_RATIO / 2;
+
     private static final int CLIENTS = 8;
+    private static final int CLIENTS_OF_AFFECTED_NODE = 3;
     private static final int TURNS = 9;
     private static final long TURN_MILLIS = 2_000;
 
@@ -36,46 +41,70 @@ class HostileClientsIT extends ThreeNodeFixture {
         void step(List<Socket> sockets, double baseline) throws IOException, InterruptedException;
     }
 
+    /**
+     * The well-behaved clients. Those of the affected node are measured separately, because the others use the CPU time
+     * that a stalled node leaves, which hides the stall in the total.
+     */
+    private record Load(Traffic affected, Traffic others) {
+        double perSecond(long from, long to) {
+            return affected.perSecond(from, to) + others.perSecond(from, to);
+        }
+    }
+
     @Test
     void wellBehavedClientsKeepTheirThroughput() throws Exception {
         cluster.startAll();
         var server = new InetSocketAddress("localhost", cluster.node(0).http().port());
 
-        try (Traffic load = Traffic.on(cluster, List.of(0, 1, 2), CLIENTS, 0)) {
+        try (Traffic affected = Traffic.on(cluster, List.of(0), CLIENTS_OF_AFFECTED_NODE, 0);
+                Traffic others = Traffic.on(cluster, List.of(1, 2), CLIENTS - CLIENTS_OF_AFFECTED_NODE, 0)) {
+            var load = new Load(affected, others);
             TimeUnit.SECONDS.sleep(5); // warm up
             compare(load, "100 idle connections", (sockets, baseline) -> idle(sockets, server));
             compare(load, "300 endless bodies", (sockets, baseline) -> endless(sockets, server));
             compare(load, "10 MB bodies", (sockets, baseline) -> tooLarge(server));
             compare(load, "clients that hang up", (sockets, baseline) -> hangUp(server, baseline / CLIENTS));
-            assertThat(load.failed()).isZero();
+            assertThat(affected.failed() + others.failed()).isZero();
         }
     }
 
-    private void compare(Traffic load, String description, Misbehaviour misbehaviour) throws Exception {
+    private void compare(Load load, String description, Misbehaviour misbehaviour) throws Exception {
         var ratios = new ArrayList<Double>();
+        var nodeRatios = new ArrayList<Double>();
         for (int turn = 0; turn < TURNS; turn++) {
             long start = System.nanoTime();
             TimeUnit.MILLISECONDS.sleep(TURN_MILLIS);
-            double baseline = load.perSecond(start, System.nanoTime());
-            assertThat(baseline)
-                    .as("sends per second between periods with %s", description)
+            long normalEnd = System.nanoTime();
+            double baseline = load.perSecond(start, normalEnd);
+            double nodeBaseline = load.affected().perSecond(start, normalEnd);
+            assertThat(nodeBaseline)
+                    .as("sends per second on the affected node between periods with %s", description)
                     .isPositive();
+
             long hostile = System.nanoTime();
             var sockets = new ArrayList<Socket>();
             while (System.nanoTime() - hostile < TimeUnit.MILLISECONDS.toNanos(TURN_MILLIS)) {
                 misbehaviour.step(sockets, baseline);
             }
-            double disturbed = load.perSecond(hostile, System.nanoTime());
+            long hostileEnd = System.nanoTime();
             for (Socket socket : sockets) {
                 socket.close();
             }
-            System.out.printf("%s: %.0f/s, without %.0f/s%n", description, disturbed, baseline);
-            ratios.add(disturbed / baseline);
+
+            ratios.add(load.perSecond(hostile, hostileEnd) / baseline);
+            nodeRatios.add(load.affected().perSecond(hostile, hostileEnd) / nodeBaseline);
+            System.out.printf(
+                    "%s: %.2f of %.0f/s, on the affected node %.2f of %.0f/s%n",
+                    description, ratios.get(turn), baseline, nodeRatios.get(turn), nodeBaseline);
         }
-        ratios.sort(null);
-        assertThat(ratios.get(TURNS / 2))
-                .as("median ratio of the send rate with %s to the rate without; all ratios %s", description, ratios)
-                .isGreaterThan(MIN_RATIO);
+        assertMedianAbove(MIN_RATIO, ratios, "send rate with " + description);
+        assertMedianAbove(MIN_NODE_RATIO, nodeRatios, "send rate of the affected node with " + description);
+    }
+
+    private static void assertMedianAbove(double bound, List<Double> ratios, String rate) {
+        assertThat(ratios.stream().sorted().toList().get(ratios.size() / 2))
+                .as("median ratio of the %s to the baseline; all ratios %s", rate, ratios)
+                .isGreaterThan(bound);
     }
 
     private void idle(List<Socket> sockets, InetSocketAddress server) throws IOException, InterruptedException {
