@@ -24,8 +24,8 @@ import org.junit.jupiter.api.Test;
 class HostileClientsIT extends ThreeNodeFixture {
     private static final double MIN_RATIO = Boolean.getBoolean("queue.strict") ? 0.8 : 0.1;
 
-    /** For the clients of the affected node alone, whose rate varies more, and drops to almost 0 if that node stalls. */
-    private static final double MIN_NODE_RATIO = MIN_RATIO / 2;
+    /** For rates that depend more on the machine. A node that stalls falls far below it. */
+    private static final double STALL_RATIO = MIN_RATIO / 2;
 
     private static final int CLIENTS = 8;
     private static final int CLIENTS_OF_AFFECTED_NODE = 3;
@@ -60,26 +60,33 @@ class HostileClientsIT extends ThreeNodeFixture {
                 Traffic others = Traffic.on(cluster, List.of(1, 2), CLIENTS - CLIENTS_OF_AFFECTED_NODE, 0)) {
             var load = new Load(affected, others);
             TimeUnit.SECONDS.sleep(5); // warm up
-            compare(load, "100 idle connections", (sockets, baseline) -> idle(sockets, server));
-            compare(load, "300 endless bodies", (sockets, baseline) -> endless(sockets, server));
-            compare(load, "10 MB bodies", (sockets, baseline) -> tooLarge(server));
-            compare(load, "clients that hang up", (sockets, baseline) -> hangUp(server, baseline / CLIENTS));
+            compare(load, "100 idle connections", MIN_RATIO, (sockets, baseline) -> idle(sockets, server));
+            compare(load, "300 endless bodies", MIN_RATIO, (sockets, baseline) -> endless(sockets, server));
+            compare(load, "10 MB bodies", MIN_RATIO, (sockets, baseline) -> tooLarge(server));
+            // A hang-up costs about as much CPU time as a send, and the load saturates a small machine. The share of a
+            // fixed rate therefore depends on the machine's speed, unlike that of one more client.
+            compare(
+                    load,
+                    "a client that hangs up",
+                    MIN_RATIO,
+                    (sockets, baseline) -> hangUp(server, baseline / CLIENTS));
+            compare(load, "400 hang-ups a second", STALL_RATIO, (sockets, baseline) -> hangUp(server, 400));
             assertThat(affected.failed() + others.failed()).isZero();
         }
     }
 
-    private void compare(Load load, String description, Misbehaviour misbehaviour) throws Exception {
+    private void compare(Load load, String description, double minRatio, Misbehaviour misbehaviour) throws Exception {
         var ratios = new ArrayList<Double>();
         var nodeRatios = new ArrayList<Double>();
+        var recoveries = new ArrayList<Double>();
         for (int turn = 0; turn < TURNS; turn++) {
             long start = System.nanoTime();
             TimeUnit.MILLISECONDS.sleep(TURN_MILLIS);
             long normalEnd = System.nanoTime();
             double baseline = load.perSecond(start, normalEnd);
             double nodeBaseline = load.affected().perSecond(start, normalEnd);
-            assertThat(nodeBaseline)
-                    .as("sends per second on the affected node between periods with %s", description)
-                    .isPositive();
+            // Lasting damage lowers the baseline too, so the node is also compared with the other nodes.
+            recoveries.add(ratio(nodeBaseline / CLIENTS_OF_AFFECTED_NODE, baseline / CLIENTS));
 
             long hostile = System.nanoTime();
             var sockets = new ArrayList<Socket>();
@@ -91,14 +98,20 @@ class HostileClientsIT extends ThreeNodeFixture {
                 socket.close();
             }
 
-            ratios.add(load.perSecond(hostile, hostileEnd) / baseline);
-            nodeRatios.add(load.affected().perSecond(hostile, hostileEnd) / nodeBaseline);
+            ratios.add(ratio(load.perSecond(hostile, hostileEnd), baseline));
+            nodeRatios.add(ratio(load.affected().perSecond(hostile, hostileEnd), nodeBaseline));
             System.out.printf(
                     "%s: %.2f of %.0f/s, on the affected node %.2f of %.0f/s%n",
                     description, ratios.get(turn), baseline, nodeRatios.get(turn), nodeBaseline);
         }
-        assertMedianAbove(MIN_RATIO, ratios, "send rate with " + description);
-        assertMedianAbove(MIN_NODE_RATIO, nodeRatios, "send rate of the affected node with " + description);
+        assertMedianAbove(minRatio, ratios, "send rate with " + description);
+        assertMedianAbove(STALL_RATIO, nodeRatios, "send rate of the affected node with " + description);
+        assertMedianAbove(STALL_RATIO, recoveries, "send rate of the affected node after " + description);
+    }
+
+    /** A period without a baseline counts against the cluster. */
+    private static double ratio(double rate, double baseline) {
+        return baseline > 0 ? rate / baseline : 0;
     }
 
     private static void assertMedianAbove(double bound, List<Double> ratios, String rate) {
@@ -138,13 +151,9 @@ class HostileClientsIT extends ThreeNodeFixture {
         TimeUnit.MILLISECONDS.sleep(100);
     }
 
-    /**
-     * Sends as many requests as one well-behaved client. Each costs about as much CPU time as a send, and the load
-     * saturates a small machine, so a fixed rate would take a larger share of a slower machine.
-     */
     private void hangUp(InetSocketAddress server, double perSecond) throws IOException, InterruptedException {
         var lines = List.of("GET /stats", "GET /members", "POST /send", "GET /queues");
-        long next = System.nanoTime() + (long) (lines.size() * 1e9 / perSecond);
+        long next = System.nanoTime() + (long) Math.min(lines.size() * 1e9 / perSecond, TURN_MILLIS * 1e6 / 10);
         for (String line : lines) {
             try (Socket socket = connect(server)) {
                 write(socket, line + " HTTP/1.1\r\nHost: x\r\nContent-Length: 1000\r\n\r\nhalf of it");
